@@ -225,4 +225,48 @@ def test_an_awaited_thread_that_lingers_takes_snapshots():
         assert total_after_snapshots(with_header(rest)) == 5
 
 
+def with_thread(afterwards):
+    def work(machine, out, written):
+        Total.save(machine, out)
+        written.set()
+        with contextlib.suppress(ValueError):
+            afterwards(out)
+        time.sleep(600)
+
+    def rest(*job):
+        threading.Thread(target=work, args=(*job, written := threading.Event())).start()
+        written.wait()
+    return with_header(rest)
+
+
+quick_verdict = mock.patch.multiple("raftko._late", GRACE=0.01, THREAD_GRACE=0.3, WRONG_GUESSES=1)
+
+
+@quick_verdict
+def test_a_child_with_an_idle_thread_takes_snapshots():
+    with warnings() as seen:
+        assert total_after_snapshots(with_thread(id), save_in_child=True) == 5
+    assert len(seen) == 1, seen
+
+
+@quick_verdict
+def test_a_child_with_unfinished_work_is_not_trusted():
+    def compute(_):
+        while True:
+            pass
+
+    def write_late(out):
+        while "write" not in vars(out):
+            time.sleep(0.01)
+        out.write(b"5")
+
+    def queue_a_call(_, out):
+        ThreadPoolExecutor(1).submit(lambda _: time.sleep(600), out)
+
+    for machine in with_thread(compute), with_thread(write_late), with_header(queue_a_call):
+        with warnings() as seen:
+            with blocking(raftko.TestGroup(1), 1, machine, save_in_child=True) as node:
+                assert is_discarded(node, seen) and not node._experience.only_keeps
+
+
 main(globals())

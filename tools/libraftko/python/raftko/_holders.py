@@ -56,11 +56,11 @@ def _is_in_a_variable(level: list[object], holders: list[object]) -> bool:
     return max(surplus) > surplus[0]
 
 
-def is_handed_over(streams: list[Any], machine: object, in_child: bool) -> bool:
+def is_handed_over(streams: list[Any], machine: object, in_child: bool,
+                   threads: list[threading.Thread]) -> bool:
     """Guesses if a thread or task has the stream, other than through the state machine or a global.
 
     The stream comes in a list, because an argument would be a variable of a running function."""
-    threads = [t for t in threading.enumerate() if t is not threading.current_thread()]
     given = {id(value) for thread in threads for value in vars(thread).copy().values()}
     seen = {id(machine), id(getattr(machine, "__dict__", None)), *map(id, streams)}
 

@@ -11,6 +11,8 @@ import asyncio
 import contextlib
 import gc
 import io
+import mmap
+import struct
 import sys
 import threading
 import time
@@ -25,11 +27,18 @@ SETTLE = 0.05  # seconds for an awaited pool to drop its arguments
 GRACE = 0.5  # seconds that a kept stream is watched for a late write
 THREAD_GRACE = 4  # the same while a thread runs that began during the save
 WRONG_GUESSES = 3
+IDLE_SHARE = 0.02  # of a CPU, that waiting threads may use
 UNFINISHED = f"a thread or task may still be writing the snapshot, so it is discarded: {RIGHT_WAY}"
+
+
+def _cpu_of_other_threads() -> float:
+    return time.process_time() - time.thread_time()
 
 
 class Experience:
     """The conduct of a node's earlier saves, which corrects the guess."""
+
+    PACKED = struct.Struct("?q")
 
     def __init__(self) -> None:
         self.watched = False  # a kept stream stayed unused during its grace
@@ -44,6 +53,16 @@ class Experience:
 
     def note_late_write(self) -> None:
         self.watched, self.wrote_late, self._wrong_guesses = False, True, 0
+
+    def note_wrong_guess(self) -> None:
+        self._wrong_guesses += 1
+
+    def store(self, shared: mmap.mmap) -> None:
+        """A forked save hands its experience to the parent."""
+        shared.write(self.PACKED.pack(self.wrote_late, self._wrong_guesses))
+
+    def load(self, shared: mmap.mmap) -> None:
+        self.wrote_late, self._wrong_guesses = self.PACKED.unpack(shared.read(self.PACKED.size))
 
     def review(self, after_save: bool) -> None:
         """Counts the discarded streams that the program has released without using them again.
@@ -110,27 +129,50 @@ class Output:
 
     def watch(self) -> bool:
         """Waits for a late write.  Returns True if the snapshot is complete."""
-        past, began = self._experience, time.monotonic()
+        past = self._experience
         if self._distrusted:
             time.sleep(SETTLE)
             if self._lacks_trailer or self._is_kept() and (past.wrote_late or self._guess()):
                 past.suspects.append((weakref.ref(self.stream), self._raw, not self.stream.closed))
+                if self._in_child:
+                    self._check_guess()
                 return False
-        while self._is_kept() and not self._was_used() and not self._raw.error:
-            if time.monotonic() - began > (THREAD_GRACE if self._has_thread() else GRACE):
-                break
-            time.sleep(POLL)
+        self._await_write()
         past.watched = not self._was_used()
         return past.watched
 
     def release(self) -> None:
         self._streams.clear()
 
+    def _await_write(self) -> None:
+        # Every child has new threads, and commands may be waiting for its end.
+        began, is_trusted = time.monotonic(), self._in_child and self._experience.only_keeps
+        while self._is_kept() and not self._was_used() and not self._raw.error:
+            grace = THREAD_GRACE if self._has_thread() and not is_trusted else GRACE
+            if time.monotonic() - began > grace:
+                break
+            time.sleep(POLL)
+
+    def _check_guess(self) -> None:
+        """A child sees no next save, so it watches the holders of the discarded stream now.
+
+        A thread that still computes may write later, and so may a call that is still queued."""
+        was_open, cpu = not self.stream.closed, _cpu_of_other_threads()
+        self._await_write()
+        if self._is_kept():
+            is_idle = _cpu_of_other_threads() - cpu < IDLE_SHARE * THREAD_GRACE
+            was_wrong = is_idle and not is_handed_over(self._streams, self._machine, True, [])
+        else:
+            was_wrong = was_open
+        if was_wrong and not self._was_used():
+            self._experience.note_wrong_guess()
+
     def _is_kept(self) -> bool:
         return sys.getrefcount(self._streams[0]) > 2 or any(ref() for ref in self._wrappers)
 
     def _guess(self) -> bool:
-        return is_handed_over(self._streams, self._machine, self._in_child)
+        threads = [t for t in threading.enumerate() if t is not threading.current_thread()]
+        return is_handed_over(self._streams, self._machine, self._in_child, threads)
 
     def _has_thread(self) -> bool:
         """A new thread may reach the stream through the state machine."""

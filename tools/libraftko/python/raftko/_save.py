@@ -92,6 +92,8 @@ class Save:
     def in_child(self, paused: bool, watchdog: Watchdog) -> int:
         # The exit status is lost if the program ignores SIGCHLD, or reaps all its children.
         verdict = mmap.mmap(-1, mmap.PAGESIZE)
+        self._experience.store(verdict)
+        verdict.seek(0)
         try:
             self._child = os.fork()
         except OSError as error:
@@ -188,12 +190,14 @@ class Save:
             traceback.print_exc()
         finally:
             if os.getpid() == saver:
-                verdict.write(text.encode()[:len(verdict)])
+                self._experience.store(verdict)
+                verdict.write(text.encode()[:len(verdict) - verdict.tell()])
             os._exit(0)
 
     def _reap(self, verdict: mmap.mmap, watchdog: Watchdog) -> int:
         killed = watchdog.wait(self._child)
         self._child = 0
+        self._experience.load(verdict)
         text = verdict.read().rstrip(b"\0").decode() or f"{errno.EINTR} {killed}"
         if not text[0].isdigit():
             raise RuntimeError(text)
