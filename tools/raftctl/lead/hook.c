@@ -14,6 +14,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#define NO_LINK_MS	10000	/* a hook that keeps to the default --hook-timeout is never cut */
 #define RETRY_NS	(10 * RAFT_NS_PER_S)
 /* Less than the kernel holds a transfer, and than an address lasts without a renewal. */
 #define PRE_DOWN_MS_MAX	45000
@@ -47,7 +48,7 @@ static uint32_t timeout_ms(const struct lead *l)
 	if (l->hooks.is_up)
 		return ms;
 	ms = MIN(ms, PRE_DOWN_MS_MAX);
-	return l->no_link ? MIN(ms, l->node.stop_ms) : ms;
+	return l->no_link ? MIN(ms, MAX(l->node.stop_ms, NO_LINK_MS)) : ms;
 }
 
 static void start_hook(struct lead *l, const char *option, const char *command)

@@ -162,10 +162,10 @@ t_hooks_reload() {
 t "a reload during --post-up is dropped, and a later one reaches the program" t_hooks_reload 4
 
 t_hooks_no_link() {
-	preferred_holder --hook-timeout 45s --pre-down "sleep 2; touch $TMP/worked; sleep 700"
+	preferred_holder --hook-timeout 45s --pre-down "sleep 8; touch $TMP/worked; sleep 700"
 	client_link 1 down
-	keeper_says 1 '--pre-down timed out after 4000 ms'
+	keeper_says 1 '--pre-down timed out after 10000 ms'
 	[ -e "$TMP/worked" ] || fail "--pre-down got no time"
 	reports 1 running
 }
-t "after the loss of a link, --pre-down gets only the --stop time" t_hooks_no_link 4
+t "after the loss of a link, --pre-down gets only the default time" t_hooks_no_link 4
