@@ -25,17 +25,17 @@
 void raft_evict_init(struct raft_evict *v)
 {
 	memset(v, 0, sizeof(*v));
-	xa_init(&v->copies);
+	xa_init(&v->duplicates);
 }
 
 /* Free the bitmap of duplicates, which must have no readers left.  Not for interrupt context. */
 void raft_evict_free(struct raft_evict *v)
 {
-	xa_destroy(&v->copies);
+	xa_destroy(&v->duplicates);
 }
 
 /**
- * raft_evict_note_copy - record that an entry was dropped as a duplicate
+ * raft_evict_note_duplicate - record that an entry was dropped as a duplicate
  * @v: the eviction state
  * @index: index of the entry
  * @gfp: allocation flags
@@ -43,26 +43,26 @@ void raft_evict_free(struct raft_evict *v)
  * Context: one caller at a time; may sleep if @gfp allows it.
  * Return: false if out of memory.
  */
-bool raft_evict_note_copy(struct raft_evict *v, u64 index, gfp_t gfp)
+bool raft_evict_note_duplicate(struct raft_evict *v, u64 index, gfp_t gfp)
 {
-	unsigned long key = index / RAFT_COPIES_BITS, bits = 0;
+	unsigned long key = index / RAFT_DUPLICATES_BITS, bits = 0;
 	void *old;
 
-	old = xa_load(&v->copies, key);
+	old = xa_load(&v->duplicates, key);
 	if (old)
 		bits = xa_to_value(old);
-	bits |= BIT(index % RAFT_COPIES_BITS);
-	return !xa_is_err(xa_store(&v->copies, key, xa_mk_value(bits), gfp));
+	bits |= BIT(index % RAFT_DUPLICATES_BITS);
+	return !xa_is_err(xa_store(&v->duplicates, key, xa_mk_value(bits), gfp));
 }
 
 /* Was the evicted entry at @index dropped as a duplicate?  Any context. */
-bool raft_evict_is_copy(const struct raft_evict *v, u64 index)
+bool raft_evict_is_duplicate(const struct raft_evict *v, u64 index)
 {
 	/* xa_load() does not modify the array, but its parameter is not const. */
-	void *bits = xa_load((struct xarray *)&v->copies,
-			     index / RAFT_COPIES_BITS);
+	void *bits = xa_load((struct xarray *)&v->duplicates,
+			     index / RAFT_DUPLICATES_BITS);
 
-	return bits && xa_to_value(bits) & BIT(index % RAFT_COPIES_BITS);
+	return bits && xa_to_value(bits) & BIT(index % RAFT_DUPLICATES_BITS);
 }
 
 /**
@@ -76,20 +76,20 @@ bool raft_evict_is_copy(const struct raft_evict *v, u64 index)
  */
 void raft_evict_forget(struct raft_evict *v, u64 first)
 {
-	unsigned long end = first / RAFT_COPIES_BITS, key, n = 0;
+	unsigned long end = first / RAFT_DUPLICATES_BITS, key, n = 0;
 	void *bits;
 
 	if (v->first >= first)
 		return;
 	/* Keep the bitmap word that contains @first. */
-	xa_for_each_start(&v->copies, key, bits, v->first / RAFT_COPIES_BITS) {
+	xa_for_each_start(&v->duplicates, key, bits, v->first / RAFT_DUPLICATES_BITS) {
 		if (key >= end)
 			break;
 		if (n++ == FORGET) {
-			v->first = (u64)key * RAFT_COPIES_BITS;
+			v->first = (u64)key * RAFT_DUPLICATES_BITS;
 			return;
 		}
-		xa_erase(&v->copies, key);
+		xa_erase(&v->duplicates, key);
 	}
 	v->first = first;
 }
@@ -139,7 +139,7 @@ static u64 evict_choose(struct raft_group_priv *p, u64 may, gfp_t gfp)
 	while (used > limit && to < may) {
 		e = raft_entry_at(p->core, to + 1);
 		if (e->flags & RAFT_ENTRY_DROPPED &&
-		    !raft_evict_note_copy(&p->evict, to + 1, gfp))
+		    !raft_evict_note_duplicate(&p->evict, to + 1, gfp))
 			break;
 		used -= e->len + RAFT_MEMORY_ENTRY;
 		to++;

@@ -18,10 +18,10 @@ struct raft_hard_state;
  * @grace: cookie of the RCU grace period after which the entries up to @to can be freed
  * @full_at: the log's first index when eviction failed because of too many terms, or 0.  Eviction
  *	pauses until the first index changes
- * @first: first index that @copies still covers
- * @copies: bitmap of the evicted entries that were duplicates, which the disk does not record
+ * @first: first index that @duplicates still covers
+ * @duplicates: bitmap of the evicted entries that were duplicates, which the disk does not record
  *
- * @copies is keyed by index / RAFT_COPIES_BITS, and is read under RCU.
+ * @duplicates is keyed by index / RAFT_DUPLICATES_BITS, and is read under RCU.
  * The other members are private to the owner thread.
  */
 struct raft_evict {
@@ -29,15 +29,15 @@ struct raft_evict {
 	unsigned long grace;
 	u64 full_at;
 	u64 first;
-	struct xarray copies;
+	struct xarray duplicates;
 };
 
-#define RAFT_COPIES_BITS	16	/* bits per word; must fit an xarray value */
+#define RAFT_DUPLICATES_BITS	16	/* bits per word; must fit an xarray value */
 
 void raft_evict_init(struct raft_evict *v);
 void raft_evict_free(struct raft_evict *v);
-bool raft_evict_note_copy(struct raft_evict *v, u64 index, gfp_t gfp);
-bool raft_evict_is_copy(const struct raft_evict *v, u64 index);
+bool raft_evict_note_duplicate(struct raft_evict *v, u64 index, gfp_t gfp);
+bool raft_evict_is_duplicate(const struct raft_evict *v, u64 index);
 void raft_evict_forget(struct raft_evict *v, u64 first);
 void raft_evict_pass(struct raft_group_priv *p);
 void raft_evict_extents(struct raft_group_priv *p);

@@ -100,15 +100,15 @@ static int lookup_fill(struct raft_group *g, struct raft_lookup *l, u64 index,
 /* Flag an evicted entry as applied or as a duplicate.  Returns -ENOENT if it was compacted. */
 static int lookup_flags(struct raft_group *g, u64 index, struct raft_entry *e)
 {
-	bool copy;
+	bool duplicate;
 	int err;
 
 	rcu_read_lock();
-	copy = raft_evict_is_copy(&g->priv->evict, index);
+	duplicate = raft_evict_is_duplicate(&g->priv->evict, index);
 	/* A duplicate's bit is erased only a grace period after the floor has passed it. */
 	err = index < READ_ONCE(g->floor) ? -ENOENT : 0;
 	rcu_read_unlock();
-	e->flags = copy ? RAFT_ENTRY_DROPPED : RAFT_ENTRY_APPLIED;
+	e->flags = duplicate ? RAFT_ENTRY_DROPPED : RAFT_ENTRY_APPLIED;
 	return err;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * evict_kunit.c - which of the entries that left the memory were copies, and that none
- * leaves while somebody looks at it.
+ * evict_kunit.c - tests the bitmap of evicted duplicates, and that no entry is freed while a
+ * reader is using it.
  */
 #include <kunit/test.h>
 #include <linux/rcupdate.h>
@@ -14,11 +14,11 @@
 
 #define HELD		40	/* entries of the group of evict_held() */
 
-static void evict_copies(struct kunit *test)
+static void evict_duplicates(struct kunit *test)
 {
 	static const u64 at[] = {
 		0, 1, 15, 16, 17, 31, 4711, 1 << 20, (1ULL << 32) + 3,
-		RAFT_COPIES_BITS * (u64)SZ_1G - 1,
+		RAFT_DUPLICATES_BITS * (u64)SZ_1G - 1,
 	};
 	struct raft_evict v;
 	size_t i, k;
@@ -26,24 +26,22 @@ static void evict_copies(struct kunit *test)
 
 	raft_evict_init(&v);
 	for (i = 0; i < ARRAY_SIZE(at); i++) {
-		KUNIT_EXPECT_FALSE(test, raft_evict_is_copy(&v, at[i]));
-		KUNIT_EXPECT_TRUE(test, raft_evict_note_copy(&v, at[i],
-							     GFP_KERNEL));
+		KUNIT_EXPECT_FALSE(test, raft_evict_is_duplicate(&v, at[i]));
+		KUNIT_EXPECT_TRUE(test, raft_evict_note_duplicate(&v, at[i], GFP_KERNEL));
 		for (k = 0; k < ARRAY_SIZE(at); k++)
-			KUNIT_EXPECT_EQ(test, raft_evict_is_copy(&v, at[k]),
+			KUNIT_EXPECT_EQ(test, raft_evict_is_duplicate(&v, at[k]),
 					k <= i);
 	}
 	/* Once more is no harm, and the neighbours are what they were. */
 	for (i = 0; i < ARRAY_SIZE(at); i++) {
-		KUNIT_EXPECT_TRUE(test, raft_evict_note_copy(&v, at[i],
-							     GFP_KERNEL));
+		KUNIT_EXPECT_TRUE(test, raft_evict_note_duplicate(&v, at[i], GFP_KERNEL));
 		next = at[i] + 1;
-		KUNIT_EXPECT_EQ(test, raft_evict_is_copy(&v, next),
+		KUNIT_EXPECT_EQ(test, raft_evict_is_duplicate(&v, next),
 				next == 1 || next == 16 || next == 17);
 	}
 	raft_evict_free(&v);
 	for (i = 0; i < ARRAY_SIZE(at); i++)
-		KUNIT_EXPECT_FALSE(test, raft_evict_is_copy(&v, at[i]));
+		KUNIT_EXPECT_FALSE(test, raft_evict_is_duplicate(&v, at[i]));
 }
 
 /* What is below an index is forgotten, in bounded steps. */
@@ -54,15 +52,15 @@ static void evict_forget(struct kunit *test)
 
 	raft_evict_init(&v);
 	for (i = 1; i <= 100000; i += 10)
-		KUNIT_ASSERT_TRUE(test, raft_evict_note_copy(&v, i, GFP_KERNEL));
+		KUNIT_ASSERT_TRUE(test, raft_evict_note_duplicate(&v, i, GFP_KERNEL));
 	while (v.first < 90000 && n++ < 10)
 		raft_evict_forget(&v, 90000);
 	KUNIT_EXPECT_EQ(test, v.first, 90000ULL);
 	KUNIT_EXPECT_EQ(test, n, 2ULL);
 	for (i = 1; i < 90000; i++)
-		KUNIT_EXPECT_FALSE(test, raft_evict_is_copy(&v, i));
+		KUNIT_EXPECT_FALSE(test, raft_evict_is_duplicate(&v, i));
 	for (i = 90001; i <= 100000; i += 10)
-		KUNIT_EXPECT_TRUE(test, raft_evict_is_copy(&v, i));
+		KUNIT_EXPECT_TRUE(test, raft_evict_is_duplicate(&v, i));
 	raft_evict_forget(&v, 5);
 	KUNIT_EXPECT_EQ(test, v.first, 90000ULL);
 	raft_evict_free(&v);
@@ -162,7 +160,7 @@ static void evict_held(struct kunit *test)
 }
 
 static struct kunit_case evict_cases[] = {
-	KUNIT_CASE(evict_copies),
+	KUNIT_CASE(evict_duplicates),
 	KUNIT_CASE(evict_forget),
 	KUNIT_CASE(evict_held),
 	{}

@@ -141,8 +141,8 @@ EXPORT_SYMBOL_GPL(raft_gcm_seal);
 
 EXPORT_SYMBOL_GPL(raft_evict_init);
 EXPORT_SYMBOL_GPL(raft_evict_free);
-EXPORT_SYMBOL_GPL(raft_evict_note_copy);
-EXPORT_SYMBOL_GPL(raft_evict_is_copy);
+EXPORT_SYMBOL_GPL(raft_evict_note_duplicate);
+EXPORT_SYMBOL_GPL(raft_evict_is_duplicate);
 EXPORT_SYMBOL_GPL(raft_evict_forget);
 EXPORT_SYMBOL_GPL(raft_evict_pass);
 EXPORT_SYMBOL_GPL(raft_snapshot_check_sent);
