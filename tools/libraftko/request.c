@@ -128,7 +128,8 @@ RKO_INLINE int add(struct raftko *r, int stage, const void *data, size_t len,
 
 static int propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q)
 {
-	size_t max = MIN(RAFTKO_COMMAND_MAX, r->status.log_size - LOG_RESERVE);
+	uint64_t reserve = r->features & RAFT_FEATURE_LOG_RESERVE ? r->status.log_size / 16 : 0;
+	size_t max = MIN(RAFTKO_COMMAND_MAX, r->status.log_size - LOG_RESERVE - reserve);
 
 	if (rko_pack_has_mark(data, len))
 		max -= RKO_PACK_HEADER + RKO_PACK_PREFIX;
