@@ -25,3 +25,6 @@ s,^\tjoin_as typo --learner,sed -E "/^(Node|Listen|#)/d; s/g.key/typo.key/" $TMP
 
 # Retention kept only half of a log, so join asked for more than it needs now.
 /^t_guard_join_size\(\)/,/^}/{s/at least 3M/at least 2M/; s/"-size 2M"/"-size 1M"/; s|s/\^Node|s/^LogSize.*/LogSize = 1M/; &|}
+
+# A full log refused membership changes.
+/^t_slip_empty_snapshot\(\)/,/^}/{/member add-learner/d}

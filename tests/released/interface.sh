@@ -10,8 +10,9 @@ version=${1:?usage: interface.sh VERSION [FUNC...]}
 shift
 tree=$(tests/released/cached.sh "$version" tests)
 # t_badinput expects that flags are refused which have a meaning now. t_ctl_down_transfers expects
-# that a restart makes a node forget for how long it promised not to vote.
-outdated=t_badinput functions=()
+# that a restart makes a node forget for how long it promised not to vote. t_slip_empty_snapshot
+# expects that a full log refuses a membership change.
+outdated='t_badinput|t_slip_empty_snapshot' functions=()
 [ "$version" != 24b59c5 ] || outdated='t_badinput|t_ctl_down_transfers'
 # shellcheck disable=SC2046
 [ $# -gt 0 ] || mapfile -t functions < <(cd "$tree/tests/module/cases" &&

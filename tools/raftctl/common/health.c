@@ -123,8 +123,8 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 		return "start its state machine for a snapshot, or use raftctl resize";
 	if (snap->st.retain_entries || snap->st.retain_bytes)
 		return p ? "raftctl resize there makes room" : "raftctl resize makes room";
-	return p ? "raftctl resize there makes room, or RetainEntries if no node has a state machine" :
-		   "raftctl resize makes room, or RetainEntries if no node has a state machine";
+	return p ? "raftctl resize there makes room, or RetainEntries if no state machine exists" :
+		   "raftctl resize makes room, or RetainEntries if no state machine exists";
 }
 
 /* Return a sentence if too many other logs are full, or NULL.  A leader names them instead. */
@@ -133,7 +133,7 @@ const char *ctl_quorum_full_note(const struct ctl_snapshot *snap)
 	if (!(snap->st.state & RAFT_STATUS_QUORUM_FULL) || snap->st.state & RAFT_STATUS_FULL ||
 	    snap->st.role == RAFT_ROLE_LEADER)
 		return NULL;
-	return "commands wait, because the leader's log or too many others are full: see raftctl status on each node";
+	return "the leader's log or too many others are full: see raftctl status on each node";
 }
 
 /* A node that has used up even its reserve cannot store a vote, and falls silent. */

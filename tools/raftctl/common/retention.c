@@ -40,7 +40,7 @@ const char *ctl_retention_note(const struct ctl_snapshot *snap)
 		return NULL;
 	raft_size_format(kept, size, sizeof(size));
 	snprintf(text, sizeof(text),
-		 "the log, not the retention limit, decides: it keeps about %s, less than %s asks for; raftctl resize enlarges it",
+		 "the log, not the limit, decides: it keeps about %s, less than %s asks for; raftctl resize enlarges it",
 		 size, st->retain_bytes ? "RetainBytes" : "RetainEntries");
 	return text;
 }

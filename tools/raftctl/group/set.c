@@ -94,7 +94,7 @@ static void retention_tell(int fd, const char *group)
 	struct ctl_snapshot snap;
 
 	if (!ctl_snapshot(fd, group, &snap) && ctl_retention_note(&snap))
-		ctl_warn("%s: warning: %s", snap.st.name, ctl_retention_note(&snap));
+		ctl_warn("%s: warning: retention: %s", snap.st.name, ctl_retention_note(&snap));
 }
 
 /* @ring counts with RAFT_SET_KEYS only. */

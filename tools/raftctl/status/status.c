@@ -125,9 +125,9 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 			fprintf(out, "  FULL     the log of node %u: %s\n",
 				snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
 	if (ctl_quorum_full_note(snap))
-		fprintf(out, "  FULL     %s\n", ctl_quorum_full_note(snap));
+		fprintf(out, "  FULL     commands wait, because %s\n", ctl_quorum_full_note(snap));
 	if (ctl_retention_note(snap))
-		fprintf(out, "  NOTE     %s\n", ctl_retention_note(snap));
+		fprintf(out, "  NOTE     retention: %s\n", ctl_retention_note(snap));
 	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&

@@ -84,7 +84,6 @@ t_slip_empty_snapshot() {
 	! grep 'raftctl snapshot' "$TMP/err" || fail "propose recommends a command that erases the state"
 	seq 1000 | refused 1 'log is full' propose g 1 -q
 	status_says 1 'FULL .*start its state machine'
-	refused 1 'start its state machine' ctl 1 member add-learner g 2=10.77.0.2:7000
 	refused 2 'empty.* discards' ctl 1 snapshot g
 	refused 0 "state machine's state is discarded" ctl 1 snapshot g --empty
 }

@@ -18,13 +18,13 @@ t_retention_set() {
 	cluster g 1 -s 4M
 	put 1 800 3000 --batch 32
 	is "$(ctl 1 set g RetainEntries=900 2>&1)" "" "the output for a limit that fits"
-	refused 0 'the log, not the retention limit, decides' ctl 1 set g RetainEntries=2000
+	refused 0 'the log, not the limit, decides' ctl 1 set g RetainEntries=2000
 	is "$(kept 1)" 800 "the commands"
 	for n in {1..8}; do
 		put 1 200 3000 --batch 32
 		[ "$(kept 1)" -ge 950 ] || fail "only $(kept 1) commands are kept in round $n"
 	done
-	status_says 1 'NOTE +the log, not the retention limit, decides'
+	status_says 1 'NOTE     retention: .*the log, not.*decides'
 }
 t "a limit beyond the log keeps three quarters of it, and set and status say so" t_retention_set 1
 

@@ -52,13 +52,14 @@ t_space_default() {
 	done
 	ctl 1 propose command
 }
-t "a full default log survives 200 changes of leader and 30 failovers" t_space_default
+long "a full default log survives 200 changes of leader and 30 failovers" t_space_default
 
 t_space_service() {
 	create
 	joins 2 --log-size 2M
 	fill_up 1
 	refused 3 . ctl 2 propose --timeout 1s waiting
+	status_says 2 'FULL     commands wait'
 	ctl 1 transfer g 2
 	ctl 2 propose 'lead claim node=2'
 	ctl 2 transfer g 1
