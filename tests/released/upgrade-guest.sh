@@ -18,6 +18,8 @@ export TMP
 . "$TOP/tests/module/lib.sh"
 # shellcheck source=tests/module/address.sh
 . "$TOP/tests/module/address.sh"
+# shellcheck source=tests/module/space.sh
+. "$TOP/tests/module/space.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
@@ -840,6 +842,63 @@ t_renumber() {
 }
 lists_address() { [[ $(ctl "$1" member list g) == *"$2:"* ]]; }
 t "a released module refuses renumber, and learns the new address from the log" t_renumber
+
+# mixed_group [raft_conf's words]: today's node 1 leads, and node 3 is released.
+mixed_group() {
+	installed 1 today
+	installed 2 today
+	installed 3 released
+	cluster g 3 "$@"
+	until_true ctl 1 transfer -g g 1
+	leader=1
+}
+
+t_reserve() {
+	local n
+	mixed_group -s 4M
+	fill_up 1
+	rotate 20 1 2 3
+	for n in {1..4}; do
+		rotate 1 1 2
+		printf 'lead %s\n' {here,claim,here}" node=$leader" "release line=$n" | propose g "$leader" -q
+	done
+	new_disk 3
+	# From here on, each quorum needs the released node.
+	ctl "$leader" member remove -g g $((3 - leader))
+	ctl 3 read -g g
+	ctl "$leader" backup g - >/dev/null
+	for n in 3 "$leader"; do
+		ns "$n" cp "$RAFT_DIR/g.conf" /etc/raft
+		ctl "$n" resize g 6M
+		raft_wait_leader g 3 "$leader"
+	done
+	ctl 3 propose -g g again
+}
+t "a full mixed group changes leaders, readmits, removes, reads, backs up and resizes" t_reserve
+
+t_retains_more() {
+	local limit i
+	mixed_group -s 2M
+	for limit in 300 100000; do
+		for i in 1 2 3; do ctl $i set -g g RetainEntries=$limit; done
+		for _ in {1..8}; do
+			propose g 1 -q --batch 10 < <(commands_of 3000 | head -n 100)
+			raft_level g 1 2 3
+			i=$(raft_log g 1 | wc -l)
+			((i >= limit || i >= $(raft_log g 3 | wc -l))) || fail "only $i commands are kept of $limit"
+		done
+	done
+	# Today's raftctl asks for the size that the loaded module needs.
+	programs 3 today
+	ctl 1 backup g "$TMP/backup"
+	for i in 2 3; do
+		raft_down g $i
+		refused 2 'at least' ctl $i restore h "$TMP/backup" --log-size 1M
+		grep -oP 'at least \K\d+' "$TMP/err" >"$TMP/size.$i"
+	done
+	(($(<"$TMP/size.2") < $(<"$TMP/size.3"))) || fail "the released module gets no larger log"
+}
+t "today's node retains what a released one does, and sizes follow the loaded module" t_retains_more
 
 [ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
 tap_done
