@@ -51,6 +51,22 @@ def fill_log(d):
     d.disturb(STALL_DETECTION)
 
 
+@step(weight=12, workload="log")
+def fill_all_logs(d):
+    """Commands fill the group.  It still changes its leader and reads, and the drill goes on."""
+    skip_unless(d.is_calm() and not d.setup.retain and room(d.leader()) < MIB)
+    # A follower reports a full log in its next heartbeat reply, and the reserve is small.
+    while d.leader() and d.workload.ballast(
+            d.leader(), 16 + min((room(m) for m in d.servers() if room(m)), default=0) // 3000):
+        d.script.sleep(0.25)
+    d.disturb(STALL_DETECTION)
+    d.settle()
+    require(d.commits(), 6, "full logs have left entries uncommitted")
+    if any(m.show("role") == "follower" for m in d.in_step().values()):
+        d.command(d.leader(), "raftctl transfer demo", must=True)
+    require(d.until(lambda: d.leader() and d.verify(d.leader())), 6, "a full log answers no read")
+
+
 @step(weight=3, workload="log")
 def drop_large_packets(d):
     m = d.pick(spare_follower(d))
