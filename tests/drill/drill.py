@@ -23,7 +23,7 @@ Ack = namedtuple("Ack", "value index")      # the value is in the log at or belo
 
 
 def voters(members):
-    return [i for i, x in members.items() if not {"learner", "gone"} & set(x.flags)]
+    return [i for i, x in members.items() if not {"learner", "promote", "gone"} & set(x.flags)]
 
 
 def is_quorum(members, ids):

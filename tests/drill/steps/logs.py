@@ -55,6 +55,8 @@ def fill_log(d):
 def fill_all_logs(d):
     """Commands fill the group.  It still changes its leader and reads, and the drill goes on."""
     skip_unless(d.is_calm() and not d.setup.retain and room(d.leader()) < MIB)
+    # A machine has no larger device with which the repair could replace a full one.
+    skip_unless(d.setup.has_state_machine or not d.setup.has_devices)
     # A follower reports a full log in its next heartbeat reply, and the reserve is small.
     while d.leader() and d.workload.ballast(
             d.leader(), 16 + min((room(m) for m in d.servers() if room(m)), default=0) // 3000):
@@ -79,6 +81,7 @@ def drop_large_packets(d):
 def make_room(d, m):
     if d.setup.has_state_machine:
         d.workload.snapshot(m)
+        d.disturb()
     else:
         d.command(m, f"raftctl resize demo {m.value('log_size') // MIB + 4}M", stops=True)
     return d.until(lambda: not m.is_log_full(), 3)
