@@ -2,8 +2,9 @@
 /*
  * override_file.c - keeps address overrides across restarts, until they end.
  *
- * The log cannot tell whether an override has ended: the member may have moved back since, and
- * both entries may be compacted.  No program runs when an override ends, so the kernel erases it.
+ * An override ends when the new address is committed.  After a restart, the log may not show that:
+ * the member may have moved back, and both address changes may be compacted.  User space is not
+ * involved when an override ends, so the kernel erases it from the file.
  *
  * The file is rewritten in place, which needs no free space.  Each override keeps its slot and has
  * its own checksum, so a torn write leaves each slot either old or new.

@@ -3,9 +3,9 @@
  * diagnosis.c - finding out why a member that is running cannot take part.
  *
  * To the protocol, a wrong key, a wrong address and a one-way firewall all look like a dead node.
- * The datagrams that still arrive tell these cases apart.  Only the peer knows that it gets no
- * replies, or that its disk is full.  These two hints travel in spare bits of heartbeats and their
- * replies, which the core ignores.
+ * The datagrams that still arrive tell these cases apart.  Two more problems are visible only to
+ * the peer: it gets no replies, or its disk is full.  It reports them in spare bits of heartbeats
+ * and heartbeat replies.  The core ignores those bits.
  *
  * The result is only shown to the operator, and never affects the protocol.
  *

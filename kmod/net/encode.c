@@ -83,7 +83,7 @@ static bool is_shareable(const struct raft_link *link, const struct raft_msg *m)
 	       raft_msg_entry(link->core, m, 0, &e) && e.type == RAFT_ENTRY_COMMAND && e.len;
 }
 
-/* Call before the messages of each update: the log may have changed, or be another group's. */
+/* Empty the APPEND cache before each update: its entries may be stale, or from another group. */
 void raft_encode_reset(struct raft_endpoint *ep)
 {
 	ep->appends.n = 0;

@@ -252,8 +252,8 @@ struct raft_override {
 	bool has_left;	/* In the last round, the member answered only at @to. */
 	u8 contested;	/* Recent rounds in which an incarnation answered, but not at @to. */
 	u8 clear;	/* Rounds since the last contested one. */
-	u64 at_old;	/* The incarnations that have answered in this round, or 0. */
-	u64 at_new;
+	u64 at_old;	/* Incarnation that answered at the old address in this round, or 0. */
+	u64 at_new;	/* The same for the new address. */
 };
 
 struct raft_override_table {

@@ -8,7 +8,7 @@
 #include "raft_request.h"
 
 /*
- * raft_propose_room() signals all new room, so the backlog's retry timer is only a precaution.
+ * raft_propose_room() signals whenever room is freed, so the retry timer is only a precaution.
  * Builds with fault hooks effectively disable the timer, so that tests detect a missing signal.
  */
 #ifdef RAFT_FAULTS
@@ -18,7 +18,7 @@
 #endif
 
 #define RAFT_INBOX_MAX		4096	/* limit on requests waiting in the inbox */
-/* Core steps that an unbounded queue may use per pass: enough to reach RAFT_MAX_PENDING. */
+/* Limit on a queue's calls of raft_step() per pass.  It allows RAFT_MAX_PENDING proposals. */
 #define RAFT_QUEUE_STEPS	(RAFT_MAX_PENDING / RAFT_PROPOSE_BATCH)
 #define RAFT_BATCH_HOLD_NS	(4000 * 1000)	/* longest time that a proposal is held */
 #define RAFT_BATCH_FULL		RAFT_PROPOSE_BATCH	/* release a batch at this size */

@@ -75,8 +75,8 @@ static bool spins_in_exec(struct task_struct *task)
 }
 
 /*
- * An io-wq worker writes on behalf of another thread, and exits without waiting for the writes.
- * That thread is unknown, so check whether the writes block the process's exit() or execve().
+ * An io-wq worker does not wait for the writes that it issues.  The thread that requested them is
+ * unknown, so check whether they keep the process as a whole from finishing exit() or execve().
  */
 static bool worker_blocks_process(struct raft_submitter *s, bool group_exit)
 {

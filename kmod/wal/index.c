@@ -170,7 +170,7 @@ static u32 marks_up_to(struct raft_wal_marks *m, u64 index, u64 epoch)
 }
 
 /**
- * raft_wal_mark_before() - find the starting position for a walk to a record's end
+ * raft_wal_mark_before() - find where to start scanning for the end of a record
  * @wal: log, whose lock is held
  * @base: where the log begins
  * @index: index of the record, at least @base->index
