@@ -59,6 +59,16 @@ t_library_workers() {
 }
 t "library: forked clients work, their barriers wait for the replica, and a resumed replica answers a retry" t_library_workers 1
 
+t_library_longest() {
+	cluster demo 1 -s 1M
+	server 1 <<-'END'
+		with raftko.BlockingNode() as client:
+		    with raises(raftko.NotDone, f"1 to {896 << 10} bytes"): client.propose(bytes(897 << 10))
+		    client.propose(bytes(860 << 10), result=False)
+	END
+}
+t "library: the limit on a command's size allows for the log's reserve" t_library_longest 1
+
 t_library_receipts() {
 	cluster demo 1
 	server 1 <<-'END'

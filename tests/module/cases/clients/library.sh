@@ -34,7 +34,7 @@ t_library_room() {
 		import asyncio
 		with raftko.BlockingNode(Total(), "total") as node:
 		    fails(raftko.NotDone, errno.EMSGSIZE, node.propose, bytes(1 << 20))
-		    fails(raftko.NotDone, errno.EMSGSIZE, node.propose, bytes(960 << 10), timeout=300)
+		    fails(raftko.NotDone, errno.EMSGSIZE, node.propose, bytes(896 << 10), timeout=300)
 		async def flood(pack):
 		    async with raftko.Node(Total(), "total", pack=pack) as node:
 		        commands = [node.propose(b"1", session=2**64 - 1, number=1)]
