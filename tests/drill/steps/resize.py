@@ -10,6 +10,8 @@ from setups import DEVICE
 
 def is_needed(d, m):
     """Does a group of three or more voters commit only as long as m runs?"""
+    # A follower may not have acknowledged the last write yet.
+    d.disturb(0.25)
     if d.narrow or any(x.is_log_full() for x in d.running()):
         d.disturb(STALL_DETECTION)
     d.settle()
