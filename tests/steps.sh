@@ -280,10 +280,14 @@ cases_on() {
 
 # without_hooks sim|real FILE: the cases that ask for a fault hook go into FILE instead of the TAP.
 without_hooks() {
-	TEST_FAULTS='' cases_on um "$1" | awk -v file="$2" '
-		/^ok .*# SKIP a module without fault hooks$/ { sub(":", "", $3); print $3 >>file; left++; next }
-		/^1\.\.[0-9]+$/ { $0 = "1.." (substr($0, 4) - left) }
-		{ print; fflush() }'
+	local line left=0
+	TEST_FAULTS='' cases_on um "$1" | while IFS= read -r line; do
+		case $line in
+		'ok - '*'# SKIP a module without fault hooks') line=${line%%:*} left=$((left + 1)); echo "${line##* }" >>"$2" ;;
+		1..*) echo "1..$((${line#1..} - left))" ;;
+		*) printf '%s\n' "$line" ;;
+		esac
+	done
 }
 
 # The full tier tests the production module. Only the cases that need a fault hook or catch a mutant
