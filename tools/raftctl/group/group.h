@@ -33,12 +33,14 @@ extern const struct ctl_command ctl_genkey_command;
  * @group_id: the group, 0 if not known
  * @node: this node, 0 if not known
  * @incarnation: that start, 0 if not known
+ * @only_in_conf: /var/lib/raft has no copy of this note
  */
 struct ctl_place {
 	char log[PATH_MAX];
 	uint64_t group_id;
 	uint32_t node;
 	uint64_t incarnation;
+	bool only_in_conf;
 };
 
 int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);

@@ -71,6 +71,7 @@ static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
 		return found;
 	if (!found || (place->incarnation && other.incarnation > place->incarnation))
 		*place = other;
+	place->only_in_conf = !found;
 	return true;
 }
 
@@ -80,7 +81,7 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 	return place_read(conf->name, conf->node, place);
 }
 
-/* Write both copies of the note.  A failure is only a warning, because a node runs without them. */
+/* Write or restore the note.  A failure is only a warning, because a node runs without it. */
 void ctl_place_store(const char *name, const struct ctl_place *place)
 {
 	char path[PATH_MAX], text[PATH_MAX + 100];
@@ -92,6 +93,10 @@ void ctl_place_store(const char *name, const struct ctl_place *place)
 	for (copy = IN_STATE; copy < COPIES; copy++) {
 		if (path_in(copy, name, ".place", path))
 			continue;
+		if (copy == IN_STATE && place->only_in_conf) {
+			unlink(path);
+			continue;
+		}
 		ret = raft_logfile_dir_make(path) ?: replace_file(path, text, 0666, 0);
 		if (ret && (copy == IN_STATE || ret != -EROFS))
 			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",

@@ -133,6 +133,7 @@ t_log_failed_join() {
 	unmount_disk 3
 	queries_only 3
 	refused 1 'made a new log' joins 3 --replace 2
+	is "$(ls "$TMP/node3/lib")" "" "files that the failed join has left"
 	mount_disk 3
 	boot 3
 }
