@@ -74,7 +74,7 @@ t_of() {
 	cleanup() { :; }
 	klog_mark() { echo "$*" >>"$tmp/klog"; }
 	only=()
-	rm -f "$TMP/missing"
+	rm -f "$TMP"/{missing,skip}
 	count=0 LOG=$tmp/log LAB_EXPECT=/dev/null
 	t "a test" "$1" >"$tmp/tap"
 	cat "$tmp/tap"
@@ -99,6 +99,9 @@ rejects "t: User-mode Linux lacks what it should have" 'not ok.*' t_of t_lacks
 t_lacks_here() { lacking um "NVMe disk"; }
 accepts "t: it lacks what it cannot have" t_of t_lacks_here
 says 'SKIP no NVMe disk here'
+t_skips_inside() { echo pause >"$(skip 'no hook')"; }
+accepts "t: it skips in a command substitution" t_of t_skips_inside
+says 'SKIP no hook'
 
 ends_with_results() { tap_failures=0 count=2 judged=$1; tests_done; }
 accepts "tests_done: each test has a result" ends_with_results 2

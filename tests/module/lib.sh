@@ -297,11 +297,11 @@ t() {
 	# Not before a ||, where set -e would mean nothing in the test.
 	run_limited "$2" >"$LOG" 2>&1
 	rc=$?
+	# In "$(hooks 1)", skip ends only the subshell. And raftctl has an exit code 4 of its own.
+	if [ -e "$TMP/skip" ]; then rc=4; elif [ $rc = 4 ]; then rc=1; fi
 	cleanup >>"$LOG" 2>&1 || { echo "the module cannot be unloaded" >>"$LOG"; rc=1; }
 	klog_clean >>"$LOG" || rc=1
 	[ ! -e "$TMP/missing" ] || { cat "$TMP/missing" >>"$LOG"; rc=1; }
-	# raftctl has an exit code 4 of its own, which set -e may hand on.
-	[ $rc != 4 ] || [ -e "$TMP/skip" ] || rc=1
 	[ ! -e "$TMP/remarks" ] || sed 's/^/# /' "$TMP/remarks"
 	judged=$((judged + 1))
 	case $rc in
