@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -77,6 +78,20 @@ static int source_open(const struct snapshot_args *args)
 	return fd;
 }
 
+/*
+ * Other nodes accept an empty state only from a state machine, which the kernel recognizes by a
+ * poll for snapshot requests.
+ */
+static int confirm_empty_state(int fd, int from)
+{
+	struct pollfd request = { .fd = fd, .events = POLLPRI };
+	struct stat st;
+
+	if (fstat(from, &st) || !S_ISREG(st.st_mode) || st.st_size)
+		return 0;
+	return RETRY_EINTR(poll(&request, 1, 0)) < 0 ? -errno : 0;
+}
+
 static int take(const struct snapshot_args *args)
 {
 	uint64_t index = args->index, bytes = 0;
@@ -100,6 +115,8 @@ static int take(const struct snapshot_args *args)
 	/* Nothing has no index of its own. */
 	if (!index)
 		index = st.applied;
+	if (!ret && args->file && index > st.snapshot && index <= st.applied)
+		ret = confirm_empty_state(fd, from);
 	if (!ret)
 		ret = raft_ioc_snapshot(fd, from, index, args->keep, &bytes);
 	close(fd);

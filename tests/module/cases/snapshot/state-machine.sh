@@ -139,6 +139,17 @@ t_machine_empty_by_hand() {
 }
 t "... unless no state machine has taken that snapshot" t_machine_empty_by_hand
 
+t_machine_empty_file() {
+	one_behind
+	overfill "$leader"
+	refused 1 . snap "$leader" --file - --index 1000 </dev/null
+	is "$(raft_get g "$leader" state_machine)" no "state_machine after a refused snapshot"
+	snap "$leader" --file - --index 100 </dev/null
+	raft_up g $behind
+	shows $behind snapshot 100
+}
+t "a script's state may be empty, too" t_machine_empty_file
+
 t_machine_received() {
 	one_node
 	echo state | snap 1 --file - --index "$(ctl 1 propose -g g a)"
