@@ -32,8 +32,11 @@
 /* Is the log so full that "snapshot_at" asks for a snapshot? */
 static bool is_filled(const struct raft_ioc_start *now, const struct raft_wal_stat *wal)
 {
+	u64 headroom = div_u64(wal->size, 100) * (101 - now->snapshot_at);
+
+	/* A high threshold lies in or near the reserve, but commands must still fit meanwhile. */
 	return now->snapshot_at < 100 &&
-	       wal->room < div_u64(wal->size, 100) * (101 - now->snapshot_at);
+	       (wal->room < headroom || wal->command_room < min(headroom, wal->size / 8));
 }
 
 /* Would a new snapshot advance by more than a quarter of the log's applied entries? */

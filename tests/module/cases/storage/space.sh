@@ -124,3 +124,11 @@ t_space_own_snapshot() {
 	ctl 2 propose again
 }
 t "a full leader waits for its state machine's snapshot, but not for ever" t_space_own_snapshot
+
+t_space_late_snapshot() {
+	cluster g 1 -s 8M SnapshotAt=96
+	until shows_now 1 snapshot_wanted yes; do propose g 1 -q < <(commands_of 60000 | head -n 2); done
+	at_least 1 last 110 || fail "the snapshot is requested too early"
+	propose g 1 -q < <(commands_of 60000 | head -n 3)
+}
+t "with a high SnapshotAt, commands still fit while the snapshot is taken" t_space_late_snapshot 1
