@@ -111,5 +111,5 @@ void raft_space_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 	p->space = space_flags(p, wal);
 	/* The kernel could not compact at the time of the refusal, but perhaps it can now. */
 	if (p->space & RAFT_SPACE_SHORT)
-		raft_snapshot_makes_room(p, p->log_reserve + p->full.room + 1);
+		raft_snapshot_makes_room(p, p->log_reserve + wal->command_room + 1);
 }

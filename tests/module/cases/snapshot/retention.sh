@@ -137,3 +137,13 @@ t_retention_random_512() { retention_runs 512; }
 t "random limits, sizes, slow writes and lagging followers: what fits is kept" t_retention_random_512
 t_retention_random_4096() { retention_runs 4096; }
 t "... also with blocks of 4096 bytes" t_retention_random_4096
+
+t_retention_old_refusal() {
+	cluster g 1 -s 2M
+	put 1 330 3000 --batch 32
+	refused 1 'log is full' ctl 1 propose --stdin < <(head -c 1000000 /dev/zero)
+	put 1 200 3000 --batch 32
+	ctl 1 set g RetainEntries=1000
+	[ "$(kept 1)" -ge 300 ] || fail "only $(kept 1) commands are kept"
+}
+t "a large command that was refused long ago costs no other" t_retention_old_refusal 1
