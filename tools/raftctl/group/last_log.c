@@ -21,6 +21,7 @@ enum finding {
 	LEFT_BEHIND,	/* There is no log, but the noted log has entries. */
 	BEHIND,		/* The log lacks some of the noted log's contents. */
 	SUPERSEDED,	/* The node last ran with another log, which cannot be read. */
+	EARLY_COPY,	/* The log lacks entries that the node had when it stopped. */
 };
 
 /* Without Node, the id follows from the address, and two machines may have traded theirs. */
@@ -84,6 +85,15 @@ static bool predates(const struct ctl_place *place, const struct raft_conf *conf
 	       ctl_identity_is_older(log, conf->group_id, conf->node, place->incarnation);
 }
 
+static bool is_early_copy(const struct ctl_place *place, const struct raft_conf *conf,
+			  const char *log)
+{
+	struct raft_disk_scan s;
+
+	return place->commit && ctl_place_is_of(place, conf) && contents_read(conf, log, &s) &&
+	       s.state.incarnation == place->incarnation && last_index(&s) < place->commit;
+}
+
 /* The note of the node's last start is returned in @place. */
 static enum finding compare(const struct raft_conf *conf, const char *log, struct ctl_place *place)
 {
@@ -104,6 +114,8 @@ static enum finding compare(const struct raft_conf *conf, const char *log, struc
 		return contents_read(conf, place->log, &noted) && last_index(&noted) ?
 		       LEFT_BEHIND : BESIDE_EMPTY;
 	}
+	if (is_early_copy(place, conf, log))
+		return EARLY_COPY;
 	if (!has_second)
 		return predates(place, conf, log) ? SUPERSEDED : CURRENT;
 	if (ctl_identity_is_unadmitted(place->log, conf->group_id, conf->node))
@@ -133,6 +145,9 @@ static void finding_print(enum finding found, const struct raft_conf *conf, cons
 	else if (found == BEHIND)
 		ctl_warn("%s: %s is an old log: this node has two logs, and %s is ahead.  Name that one in Log, or copy it and its snapshots while the node is stopped",
 			 name, log, place->log);
+	else if (found == EARLY_COPY)
+		ctl_warn("%s: %s is an old log: it was moved or copied while the node ran, and lacks committed entries up to index %ju",
+			 name, log, (uintmax_t)place->commit);
 	else
 		ctl_warn("%s: %s is an old log: this node has run since, with a log in %s that cannot be read now.  Is the right file system mounted?",
 			 name, log, place->log);
@@ -142,13 +157,18 @@ static void override_print(enum finding found, const char *name, const char *log
 			   enum last_log_use use)
 {
 	if (use == LAST_LOG_READ) {
-		if (found == BEHIND || found == SUPERSEDED)
+		if (found == BEHIND || found == SUPERSEDED || found == EARLY_COPY)
 			ctl_warn("%s: to use that log all the same, add --log %s", name, log);
 	} else if (found == MISSING) {
 		ctl_warn("%s: if it is lost for good, the node has to begin with a new log: raftctl up %s",
 			 name, name);
 	} else if (found == LEFT_BEHIND || found == BESIDE_EMPTY) {
 		ctl_warn("%s: only while the other nodes have a leader can a new log catch up instead: raftctl up %s --log %s",
+			 name, name, log);
+	} else if (found == EARLY_COPY) {
+		ctl_warn("%s: once the other nodes have a leader, set Log to a new path, and run raftctl up %s",
+			 name, name);
+		ctl_warn("%s: only if no node has those entries, accept their loss: raftctl up %s --log %s",
 			 name, name, log);
 	} else if (found == SUPERSEDED) {
 		ctl_warn("%s: if the later log stayed empty, start the old one: raftctl up %s --log %s",

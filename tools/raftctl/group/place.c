@@ -41,7 +41,7 @@ int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX])
 	return path_in(IN_STATE, name, suffix, path);
 }
 
-/* The first line is the path.  The second one may be missing. */
+/* The first line is the path.  The other lines may be missing. */
 static bool place_load(enum copy copy, const char *name, struct ctl_place *place)
 {
 	char path[PATH_MAX];
@@ -57,6 +57,8 @@ static bool place_load(enum copy copy, const char *name, struct ctl_place *place
 	if (found && fscanf(f, "group %" SCNx64 " node %" SCNu32 " incarnation %" SCNu64,
 			    &place->group_id, &place->node, &place->incarnation) != 3)
 		place->incarnation = 0;
+	if (fscanf(f, " commit %" SCNu64, &place->commit) != 1)
+		place->commit = 0;
 	fclose(f);
 	place->log[found ? strcspn(place->log, "\n") : 0] = '\0';
 	return found;
@@ -71,6 +73,8 @@ static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
 		return found;
 	if (!found || (place->incarnation && other.incarnation > place->incarnation))
 		*place = other;
+	if (other.incarnation == place->incarnation)
+		place->commit = max(place->commit, other.commit);
 	place->only_in_conf = !found;
 	return true;
 }
@@ -84,12 +88,14 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 /* Write or restore the note.  A failure is only a warning, because a node runs without it. */
 void ctl_place_store(const char *name, const struct ctl_place *place)
 {
-	char path[PATH_MAX], text[PATH_MAX + 100];
+	char path[PATH_MAX], text[PATH_MAX + 128];
 	enum copy copy;
 	int ret;
 
 	snprintf(text, sizeof(text), "%s\ngroup 0x%016jx node %u incarnation %ju\n", place->log,
 		 (uintmax_t)place->group_id, place->node, (uintmax_t)place->incarnation);
+	if (place->commit)
+		sprintf(text + strlen(text), "commit %ju\n", (uintmax_t)place->commit);
 	for (copy = IN_STATE; copy < COPIES; copy++) {
 		if (path_in(copy, name, ".place", path))
 			continue;
@@ -113,6 +119,42 @@ void ctl_place_write(const char *name, const struct raft_ioc_status *st, const c
 
 	if (realpath(log, place.log))
 		ctl_place_store(name, &place);
+}
+
+/* Has the running node's log left @path?  This reads no data, because the disk may hang. */
+static bool is_gone(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	bool unlocked;
+
+	if (fd < 0)
+		return errno == ENOENT;
+	unlocked = !flock(fd, LOCK_SH | LOCK_NB);
+	close(fd);
+	return unlocked;
+}
+
+/*
+ * A mv to another file system copies the log, and a running node goes on with the deleted original.
+ * The stop destroys that file, so note the index that the copy must reach.
+ */
+void ctl_place_note_stop(const char *group)
+{
+	int err, fd = raft_ioc_open(O_RDONLY);
+	struct raft_ioc_status st;
+	struct ctl_place place;
+
+	if (fd < 0)
+		return;
+	err = raft_ioc_attach(fd, group) ?: raft_ioc_status(fd, &st, NULL);
+	close(fd);
+	if (err || st.failed || !place_read(st.name, st.node_id, &place))
+		return;
+	if (place.group_id != st.group_id || place.node != st.node_id ||
+	    place.incarnation != st.incarnation || !is_gone(place.log))
+		return;
+	place.commit = min(st.commit, st.durable);
+	ctl_place_store(st.name, &place);
 }
 
 bool ctl_is_same_file(const char *a, const char *b)

@@ -511,6 +511,7 @@ static int group_stop(const char *group, void *arg)
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
+	ctl_place_note_stop(group);
 	/* A stop that the kernel refuses must not move the service. */
 	if (*transfer && !is_fenced(group))
 		ctl_hand_over(group);

@@ -38,6 +38,32 @@ t_log_copied() {
 }
 t "an early copy is refused, a whole one starts, and an empty log outranks neither" t_log_copied 1
 
+# As mv does between file systems.
+move_by_copy() { cp "$1" "$2"; rm "$1"; log_at "$2"; }
+
+t_log_moved_running() {
+	create --force
+	mv "$TMP/node1/lib/g.log" "$TMP/renamed.log"
+	log_at "$TMP/renamed.log"
+	ctl 1 propose early
+	on 1 down g
+	boot 1
+	has_log 1 early
+	move_by_copy "$TMP/renamed.log" "$TMP/whole.log"
+	on 1 down g
+	boot 1
+	has_log 1 early
+	move_by_copy "$TMP/whole.log" "$TMP/early.log"
+	ctl 1 propose late
+	on 1 down g
+	none_starts 'moved or copied while the node ran'
+	on_machine 1 "$(grep -o 'raftctl up g --log.*' "$TMP/err")"
+	on 1 down g
+	boot 1
+	has_log 1 early
+}
+t "a log that was moved while the node ran starts only if it is whole" t_log_moved_running 1
+
 t_log_left_behind() {
 	RAFT_LOG=/var/lib/raft/g.log raft_conf g 1 -s 1M
 	on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft; exec raftctl up g"
