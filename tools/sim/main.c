@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "fuzz/fuzz.h"
-#include "fuzz/trial.h"
 #include "mutant.h"
 #include "run/run.h"
 

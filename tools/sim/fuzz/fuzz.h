@@ -135,4 +135,7 @@ void fuzz_slips(struct fuzz *f, u32 max);
 /* fuzz_long.c */
 void fuzz_long(struct fuzz *f, u32 max);
 
+/* cliffs.c */
+int sim_cliffs_command(int argc, char **argv);
+
 #endif /* _FUZZ_H */

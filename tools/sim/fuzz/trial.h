@@ -42,7 +42,4 @@ struct trial_result {
 struct trial_result trial_run(const struct trial *t);
 void trial_print(const struct trial *t, const struct trial_result *result);
 
-/* cliffs.c */
-int sim_cliffs_command(int argc, char **argv);
-
 #endif /* _SIM_TRIAL_H */
