@@ -153,6 +153,7 @@ static void snapshot_asked_too_early(struct kunit *test)
 	s->slot[1].opens = 1;
 	g->priv->wal_last.size = SZ_64M;
 	g->priv->wal_last.room = SZ_64M;
+	g->priv->wal_last.command_room = SZ_32M;
 	KUNIT_EXPECT_EQ(test, raft_snapshot_take(g, NULL, false, 5, 0, &bytes), -EBUSY);
 	KUNIT_EXPECT_FALSE(test, s->taking);
 

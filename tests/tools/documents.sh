@@ -15,7 +15,7 @@ is "$rc" 0 "the configuration in raft.conf(5)"
 # Not those with lead, create, join or restore, which would change this machine: the guests run them.
 # shellcheck disable=SC2016 # the documents say $(
 sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "$top"/Documentation/{,*/}*.rst | grep -E '^ {3,}' |
-	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create)|^ *raftctl: ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
+	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create)|^ *(raftctl:|NOTE) ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
 	grep -oE '\braftctl [^&|;>()]*' | sed 's/ *$//' | sort -u >commands
 ( umask 077; ctl genkey >demo.key )
 n=0

@@ -85,7 +85,10 @@ t_warn_read_back() {
 	with_learner Memory=1
 	lines kept 20 | propose g 1 -q
 	until_true window_moved 1 || fail "no entry has left the memory"
-	spoil "$log" "$(offset_in kept-2 "$log")"
+	# The leader may already have read those entries ahead, for the learner.
+	lines later 20 | propose g 1 -q
+	sleep 2
+	spoil "$log" "$(offset_in later-2 "$log")"
 	raft_up g 2
 	klog_gets 'cannot be read: the log is damaged'
 	klog_gets 'cannot be read for a member that lacks it'

@@ -162,8 +162,8 @@ t_recipe_etcd_upgrade() {
 	follow 1 use/etcd 'systemctl enable'
 	etcd_answers revision
 	follow 1 use/etcd-operate '\(umask'
-	printed use/etcd-operate 'OPTIONS="--password' | at 1 'cat >/etc/default/raft-etcd'
-	follow 1 use/etcd-operate 'systemctl restart'
+	echo "OPTIONS=\"$(printed use/etcd-operate --password-file)\"" | at 1 'cat >/etc/default/raft-etcd'
+	at 1 'systemctl restart raft-etcd@demo'
 	etcd_answers 'user name is empty'
 	# The lab's module is not installed, so modprobe would not find it.
 	example Documentation/releases.rst 'Rolling upgrade' 1 >"$TMP/upgrade"
