@@ -199,7 +199,7 @@ measure() {
 machine_up || die "cannot set up the machine"
 for load in "${@:3}"; do
 	# These depend on the contents of the log, or on the history of the congestion window.
-	[[ -z $leader || $load != @(large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*) ]] || cluster_down
+	[[ -z $leader || $load != @(writers-200|large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*) ]] || cluster_down
 	[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
 	follower=$((leader % 3 + 1))
 	measure "$load"

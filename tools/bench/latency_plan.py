@@ -103,6 +103,7 @@ LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read")
 # The reason for each goal that is missed or barely met, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
 KNOWN_MISSES = {
+    # After other loads, these writers sometimes fall into a better rhythm, so they get a new group.
     "cloud writers-200": "a follower writes the first message of 64 commands, and the rest wait",
 }
 
