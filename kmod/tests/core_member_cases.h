@@ -397,7 +397,7 @@ static inline void case_short_sleep(struct raft_case_env *env)
 	raft_resume(c->nodes[0].r, c->now);
 	case_settle(c);
 	CASE_EXPECT(c, case_read(c, 1, true));
-	case_drop_all(c);
+	case_settle(c);
 
 	c->now += 1000 * CASE_MS;
 	raft_resume(c->nodes[2].r, c->now);
