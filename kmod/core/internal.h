@@ -349,7 +349,7 @@ bool raft_leader_confirmed(const struct raft *r);
 /* space.c */
 void raft_space_lacks(struct raft *r, u32 len, u32 reserve);
 bool raft_space_accepts(const struct raft *r, const struct raft_entry *e);
-bool raft_space_admits(struct raft *r, const struct raft_entry *e);
+bool raft_space_admits(struct raft *r, const struct raft_entry *e, const struct raft_entry *newest);
 u64 raft_space_heartbeat_bits(const struct raft *r);
 void raft_space_fill_reply(const struct raft *r, struct raft_msg *m);
 void raft_space_note_reply(struct raft *r, struct raft_peer *p, const struct raft_msg *m);

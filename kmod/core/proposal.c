@@ -158,7 +158,7 @@ static bool leader_has_room(const struct raft *r, const struct raft_peer *origin
 
 /* Append a proposal if it has its origin's next serial and fits. Returns true on success. */
 static bool leader_append(struct raft *r, struct raft_peer *origin,
-			  const struct raft_entry *in)
+			  const struct raft_entry *in, const struct raft_entry *newest)
 {
 	struct raft_entry e = *in;
 
@@ -167,7 +167,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 	if (!raft_dedup_is_next(origin->appended.incarnation, origin->appended.serial, in))
 		return false;
 	e.term = r->term;
-	if (!raft_space_admits(r, in) || !raft_append_local(r, &e))
+	if (!raft_space_admits(r, in, newest) || !raft_append_local(r, &e))
 		return false;
 	r->lead.uncommitted_bytes += e.len;
 	origin->appended.uncommitted_bytes += e.len;
@@ -191,7 +191,8 @@ void raft_proposal_append_pending(struct raft *r)
 			r->up->flags |= RAFT_UP_AGAIN;
 			break;
 		}
-		if (!leader_append(r, r->self, raft_proposal_entry(r, serial)))
+		if (!leader_append(r, r->self, raft_proposal_entry(r, serial),
+				   raft_proposal_entry(r, raft_proposal_end(r) - 1)))
 			break;
 	}
 }
@@ -284,7 +285,7 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 			return;
 		if (e->incarnation == p->appended.incarnation && e->serial <= p->appended.serial)
 			continue;
-		if (!leader_append(r, p, e)) {
+		if (!leader_append(r, p, e, e)) {
 			ask_for_missing(r, p, m, e);
 			return;
 		}

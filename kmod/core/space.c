@@ -66,17 +66,8 @@ bool raft_space_accepts(const struct raft *r, const struct raft_entry *e)
 	       leaves_free(r, e, raft_space_reserve(r->step.log_reserve, raft_entry_is_service(e)));
 }
 
-/* A node's proposals stay in order, so a service record takes the commands before it along. */
-static bool serves_service(const struct raft *r, const struct raft_entry *e)
+static bool may_use_reserve(struct raft *r, const struct raft_entry *e, bool service)
 {
-	return raft_entry_is_service(e) ||
-	       (e->origin == r->cfg.id &&
-		raft_entry_is_service(raft_proposal_entry(r, raft_proposal_end(r) - 1)));
-}
-
-static bool may_use_reserve(struct raft *r, const struct raft_entry *e)
-{
-	bool service = serves_service(r, e);
 	u32 reserve = raft_space_reserve(r->step.log_reserve, service);
 
 	if (leaves_free(r, e, reserve))
@@ -85,11 +76,14 @@ static bool may_use_reserve(struct raft *r, const struct raft_entry *e)
 	return false;
 }
 
-/* May this leader append the proposal @e? If not, the proposal waits on its origin. */
-bool raft_space_admits(struct raft *r, const struct raft_entry *e)
+/*
+ * May this leader append the proposal @e? If not, the proposal waits on its origin. A node's
+ * proposals stay in order, so if its @newest one is a service record, that record takes @e along.
+ */
+bool raft_space_admits(struct raft *r, const struct raft_entry *e, const struct raft_entry *newest)
 {
 	return (leaves_free(r, e, r->step.log_reserve) && !r->space.quorum_full) ||
-	       may_use_reserve(r, e);
+	       may_use_reserve(r, e, raft_entry_is_service(e) || raft_entry_is_service(newest));
 }
 
 /* For the followers, a full leader is the same as a full quorum: their commands wait. */
