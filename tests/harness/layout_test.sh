@@ -19,6 +19,7 @@ accepts "layout: new names in a union" compared 'long term; union { long prev, m
 rejects "layout: two members swapped" 'term was' compared 'long index, term; char flags[2]'
 rejects "layout: a member renamed and shrunk" 'flags .* is gone' compared 'long term, index; char bits'
 rejects "layout: a member in the padding" 'full .* is new' compared 'long term, index; char flags[2], full'
+accepts "layout: a last member that is known to be gone" compared 'long term, index' msg.flags
 accepts "layout: a new member that the shim handles" compared 'long term, index; char flags[2], full' msg.full
 OLD=released_gone rejects "layout: a structure is gone" 'raft_gone is gone' compared 'long term'
 OLD=other rejects "layout: nothing to compare" 'no released structure' compared 'long term'

@@ -50,7 +50,8 @@ def judge(record: Path) -> bool:
                                         expectation(alert, 2 * MINUTES - 1, fires)]}]}))
     run = subprocess.run([TOP / "tools/lab/promtool.sh", "test", "rules", record / "test.yml"],
                          capture_output=True, text=True, check=False)
-    print("not ok" if run.returncode else "ok", f"- alert {alert}", "fires" if fires else "is quiet")
+    print("not ok" if run.returncode else "ok", f"- alert {alert}",
+          "fires" if fires else "is quiet")
     if run.returncode:
         print(re.sub(r"(?m)^", "# ", run.stdout + run.stderr))
     return not run.returncode

@@ -5,7 +5,7 @@
 
 RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASED_VERSIONS[*]}')
 
-# What shim.c converts, and new members that the released core does without: see layout.py.
+# What shim.c converts, and members that only one of the two cores has: see layout.py.
 SHIM_HANDLES_556d589b := config hard_state persist update status peer_status window.lowest \
 	event.log_reserve event.space
 SHIM_HANDLES_18b4598d := $(SHIM_HANDLES_556d589b) event.log_block event.no_room window.away

@@ -57,7 +57,10 @@ def problems(layouts: dict[str, Layout], handled: list[str]) -> Iterator[str]:
         new = {member: today[member] for member in today if f"{name}.{member}" not in handled}
         if new != today and int(new[SIZE]) > int(old[SIZE]):
             new[SIZE] = old[SIZE]
-        yield from (f"struct raft_{name}: {text}" for text in differences(old, new))
+        kept = {m: old[m] for m in old if m in today or f"{name}.{m}" not in handled}
+        if kept != old and int(new[SIZE]) < int(old[SIZE]):
+            new[SIZE] = old[SIZE]
+        yield from (f"struct raft_{name}: {text}" for text in differences(kept, new))
 
 
 def main() -> None:

@@ -82,8 +82,11 @@ story_spared() {
 	kill -STOP "$keeper"
 	link down
 	moved
-	kill -CONT "$keeper"
+	# A keeper that finds its link down would pause, and hand the service back.
 	link up
+	sleep 2
+	kill -CONT "$keeper"
+	sleep 1
 	fenced
 	kill -KILL "$keeper"
 	moved

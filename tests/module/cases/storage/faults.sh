@@ -778,8 +778,14 @@ t_reads_hang() {
 		ctl 1 up "$RAFT_DIR/h$i.conf" --node 1 --log "/dev/mapper/t$i" 2>&1
 	done
 	raft_up hg 1
-	# More than the leader can have read ahead before its disk hangs.
-	for i in 1 2 3 4 g; do ns 1 "$RAFT_TOOLS/raft-bench" propose -g "h$i" -s 32K -n 12 >/dev/null; done
+	for i in 1 2 3 4 g; do
+		raft_up "h$i" 2
+		raft_level "h$i" 1 2
+		raft_down "h$i" 2
+		# More than the leader can have read ahead before its disk hangs.
+		ns 1 "$RAFT_TOOLS/raft-bench" propose -g "h$i" -s 32K -n 16 >/dev/null
+	done
+	sleep 3
 	for i in 1 2 3 4; do
 		hang $i
 		raft_up "h$i" 2
