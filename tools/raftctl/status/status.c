@@ -132,9 +132,9 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
 	    !(st->member_flags & RAFT_MEMBER_WITNESS) && !is_service_log(snap))
-		fputs("  NOTE     the log will be full one day: "
-		      "raftctl resize, or set RetainEntries\n"
-		      "           (RetainEntries only if no node runs a state machine)\n", out);
+		fprintf(out,
+			"  NOTE     the log will be full one day: raftctl resize, or set RetainEntries\n"
+			"           (RetainEntries only if no node runs a state machine)\n");
 }
 
 /* Who belongs to it, and what is under way. */

@@ -780,6 +780,7 @@ t_reads_hang() {
 	raft_up hg 1
 	for i in 1 2 3 4 g; do
 		raft_up "h$i" 2
+		lines a 3 | propose "h$i" 1 -q
 		raft_level "h$i" 1 2
 		raft_down "h$i" 2
 		# More than the leader can have read ahead before its disk hangs.
