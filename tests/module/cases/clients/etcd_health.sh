@@ -138,7 +138,7 @@ t_etcd_nearly_full() {
 	TMPDIR=$TMP/spool daemons 1 2 3
 	rmdir "$TMP/spool"
 	page $writer 'v3/kv/put?[1-999]' -f --fail-early -o "$TMP/page" \
-		-d "{\"key\":\"key1\",\"value\":\"$(printf %0112000d 0)\"}" && fail "the log does not fill"
+		-d "{\"key\":\"key1\",\"value\":\"$(printf %0128000d 0)\"}" && fail "the log does not fill"
 	call "$leader" lease/grant '{"ID":7,"TTL":5}' -f
 	sleep 20
 	for i in 1 2 3; do is "$(checks $i)" "503 503 200 200 " "the checks of node $i"; done
