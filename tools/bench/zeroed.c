@@ -16,7 +16,7 @@ int posix_fallocate(int fd, off_t offset, off_t len)
 	int err;
 
 	if (zeros == MAP_FAILED)
-		return ENOMEM;
+		return errno;
 	err = pwrite(fd, zeros, len, offset) != len || fsync(fd) ? EIO : 0;
 	munmap(zeros, len);
 	return err;
