@@ -334,7 +334,8 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 	if (!raft_snapshots_current(g->snapshots, &last) || to > last.index ||
 	    READ_ONCE(g->snapshots->damaged))
 		return -EINVAL;
-	raft_snapshots_floor(g->snapshots, to + 1);
+	/* Writers can use up the headroom of a crowded log within a normal grace period. */
+	raft_snapshots_floor(g->snapshots, to + 1, READ_ONCE(g->priv->policy.forced));
 	while (!err && at < to) {
 		at = min(at + COMPACT_STEP, to);
 		err = request_compact(g, at);

@@ -254,7 +254,7 @@ int raft_snapshots_switch(struct raft_snapshots *s, struct raft_slot_file *slot,
 void raft_snapshots_progress(struct raft_snapshots *s,
 			     const struct raft_snapshot *of, u64 bytes,
 			     bool taking);
-void raft_snapshots_floor(struct raft_snapshots *s, u64 floor);
+void raft_snapshots_floor(struct raft_snapshots *s, u64 floor, bool urgent);
 
 /* slot_file.c: the caller holds fill, or sem for reading */
 const char *raft_slot_file_unfit(const struct file *file);

@@ -148,6 +148,7 @@ void raft_snapshots_note(struct raft_snapshots *s)
  * raft_snapshots_floor - wait until no thread reads entries below an index
  * @s: the snapshots
  * @floor: the first index that may be read from now on; the floor is never lowered
+ * @urgent: expedite the grace period, which interrupts the other CPUs
  *
  * On return, entries below @floor may be dropped from the log.  The wait is needed even if the
  * floor was already high enough, because the thread that raised it may still be waiting for a
@@ -155,14 +156,17 @@ void raft_snapshots_note(struct raft_snapshots *s)
  *
  * Context: process or worker, sleeps for a grace period.
  */
-void raft_snapshots_floor(struct raft_snapshots *s, u64 floor)
+void raft_snapshots_floor(struct raft_snapshots *s, u64 floor, bool urgent)
 {
 	spin_lock(&s->lock);
 	/* Pairs with READ_ONCE() in raft_group_entry(). */
 	if (floor > *s->floor)
 		WRITE_ONCE(*s->floor, floor);
 	spin_unlock(&s->lock);
-	synchronize_rcu();
+	if (urgent)
+		synchronize_rcu_expedited();
+	else
+		synchronize_rcu();
 }
 
 /**

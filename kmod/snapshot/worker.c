@@ -342,7 +342,7 @@ static void install_snapshot(struct raft_snapshots *s, const struct raft_snapsho
 	}
 	raft_snapshot_trace(s, RAFT_SNAP_INSTALLED, of, 0, of->total, 0);
 	/* Wait for log readers first, because the core drops its log on installation. */
-	raft_snapshots_floor(s, of->index + 1);
+	raft_snapshots_floor(s, of->index + 1, false);
 	tell_installed(s, of, meta, len);
 }
 

@@ -72,7 +72,7 @@ static void snapshot_floor(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(floors); i++) {
 		reader = get_state_synchronize_rcu();
-		raft_snapshots_floor(g->snapshots, floors[i]);
+		raft_snapshots_floor(g->snapshots, floors[i], i % 2);
 		KUNIT_EXPECT_TRUE(test, poll_state_synchronize_rcu(reader));
 		highest = max(highest, floors[i]);
 		KUNIT_EXPECT_EQ(test, g->floor, highest);

@@ -28,6 +28,23 @@ t_retention_set() {
 }
 t "a limit beyond the log keeps three quarters of it, and set and status say so" t_retention_set 1
 
+# The clock is simulated, so only round trips and waits count.
+t_retention_pace() {
+	local limit began took=()
+	for limit in 1M 64M; do
+		cluster g 3 -s 8M RetainBytes=$limit
+		ns "$leader" tc qdisc add dev eth0 root netem delay 600us
+		began=${EPOCHREALTIME/./}
+		put "$leader" 4000 4000 --batch 32
+		took+=($((${EPOCHREALTIME/./} - began)))
+		ns "$leader" tc qdisc del dev eth0 root
+		raft_down g 1 2 3
+		rm "$RAFT_DIR"/g.*
+	done
+	((took[1] < 2 * took[0])) || fail "the writer needs ${took[1]} us instead of ${took[0]}"
+}
+t "the frequent compactions of a crowded log do not stall a writer" t_retention_pace
+
 t_retention_restored() {
 	local limit
 	create --log-size 4M
