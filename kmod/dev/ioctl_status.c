@@ -361,6 +361,8 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 		s.state |= RAFT_STATUS_FULL;
 	if (pub->st.quorum_full)
 		s.state |= RAFT_STATUS_QUORUM_FULL;
+	if (raft_group_log_is_deleted(g))
+		s.state |= RAFT_STATUS_LOG_DELETED;
 	if (READ_ONCE(g->rejoined))
 		s.state |= RAFT_STATUS_REJOINED;
 	raft_status_snapshot(&s, g);

@@ -160,6 +160,17 @@ void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st)
 	spin_unlock(&g->pub_lock);
 }
 
+/* Is the group running on a log file that has been deleted? */
+bool raft_group_log_is_deleted(struct raft_group *g)
+{
+	bool deleted;
+
+	spin_lock(&g->pub_lock);
+	deleted = g->wal && raft_wal_is_deleted(g->wal);
+	spin_unlock(&g->pub_lock);
+	return deleted;
+}
+
 /* Return this node's current address. */
 struct raft_ioc_member raft_group_listen(struct raft_group *g)
 {

@@ -563,6 +563,12 @@ void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 	st->error = READ_ONCE(wal->error);
 }
 
+/* Has the log's file lost its last name?  Any context. */
+bool raft_wal_is_deleted(const struct raft_wal *wal)
+{
+	return !READ_ONCE(wal->host->i_nlink);
+}
+
 /* Called at module load.  Returns 0 or -ENOMEM. */
 int raft_wal_init(void)
 {

@@ -1164,6 +1164,7 @@ struct raft_ioc_peer {
 #define RAFT_STATUS_FULL	0x20	/* the log is full and refuses commands */
 #define RAFT_STATUS_REJOINED	0x40	/* started as a new group of one, but was readmitted */
 #define RAFT_STATUS_QUORUM_FULL	0x80	/* the leader or every quorum has a full log */
+#define RAFT_STATUS_LOG_DELETED	0x100	/* the log file has no name, so a stop destroys it */
 
 /**
  * struct raft_ioc_status - RAFT_IOC_STATUS: the state of the attached group

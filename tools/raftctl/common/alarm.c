@@ -113,6 +113,10 @@ void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap)
 			"           if no node leads, raftctl down and up --fresh end the wait\n",
 			left);
 	}
+	if (st->state & RAFT_STATUS_LOG_DELETED)
+		fputs("  WARNING  the log file was deleted, or moved to another file system, while in use\n"
+		      "           a stop or crash destroys it, and a copy is outdated: run raftctl backup now\n",
+		      out);
 	if (st->state & RAFT_STATUS_REJOINED)
 		fputs("  WARNING  this node lists only itself, but has rejoined a running group\n"
 		      "           to stay, replace [Peer] by Listen; a new group needs a new Id\n",
