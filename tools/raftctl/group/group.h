@@ -33,7 +33,8 @@ extern const struct ctl_command ctl_genkey_command;
  * @group_id: the group, 0 if not known
  * @node: this node, 0 if not known
  * @incarnation: that start, 0 if not known
- * @commit: the commit index at the stop, if the log had left its path by then; else 0
+ * @commit: the commit index at the stop, 0 if not known
+ * @stamp: ctl_place_stamp() of the log at the stop, 0 if the log had left its path
  * @only_in_conf: /var/lib/raft has no copy of this note
  */
 struct ctl_place {
@@ -42,6 +43,7 @@ struct ctl_place {
 	uint32_t node;
 	uint64_t incarnation;
 	uint64_t commit;
+	uint64_t stamp;
 	bool only_in_conf;
 };
 
@@ -49,7 +51,8 @@ int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
 void ctl_place_store(const char *name, const struct ctl_place *place);
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
-void ctl_place_note_stop(const char *group);
+uint64_t ctl_place_stamp(const char *log);
+int ctl_place_stop(int fd, const char *group);
 bool ctl_is_same_file(const char *a, const char *b);
 bool ctl_place_is_own_conf(const char *name, const char *file);
 bool ctl_place_is_of(const struct ctl_place *place, const struct raft_conf *conf);

@@ -90,8 +90,11 @@ static bool is_early_copy(const struct ctl_place *place, const struct raft_conf 
 {
 	struct raft_disk_scan s;
 
-	return place->commit && ctl_place_is_of(place, conf) && contents_read(conf, log, &s) &&
-	       s.state.incarnation == place->incarnation && last_index(&s) < place->commit;
+	/* The stamp saves a normal start from reading the log twice. */
+	if (!place->commit || !ctl_place_is_of(place, conf) || place->stamp == ctl_place_stamp(log))
+		return false;
+	return contents_read(conf, log, &s) && s.state.incarnation == place->incarnation &&
+	       last_index(&s) < place->commit;
 }
 
 /* The note of the node's last start is returned in @place. */
@@ -114,7 +117,7 @@ static enum finding compare(const struct raft_conf *conf, const char *log, struc
 		return contents_read(conf, place->log, &noted) && last_index(&noted) ?
 		       LEFT_BEHIND : BESIDE_EMPTY;
 	}
-	if (is_early_copy(place, conf, log))
+	if (!has_second && is_early_copy(place, conf, log))
 		return EARLY_COPY;
 	if (!has_second)
 		return predates(place, conf, log) ? SUPERSEDED : CURRENT;
@@ -125,7 +128,9 @@ static enum finding compare(const struct raft_conf *conf, const char *log, struc
 		return CURRENT;
 	if (!contents_read(conf, place->log, &noted))
 		return SUPERSEDED;
-	return is_behind(&own, &noted) ? BEHIND : CURRENT;
+	if (is_behind(&own, &noted))
+		return BEHIND;
+	return is_early_copy(place, conf, log) ? EARLY_COPY : CURRENT;
 }
 
 static void finding_print(enum finding found, const struct raft_conf *conf, const char *log,

@@ -57,7 +57,7 @@ static bool place_load(enum copy copy, const char *name, struct ctl_place *place
 	if (found && fscanf(f, "group %" SCNx64 " node %" SCNu32 " incarnation %" SCNu64,
 			    &place->group_id, &place->node, &place->incarnation) != 3)
 		place->incarnation = 0;
-	if (fscanf(f, " commit %" SCNu64, &place->commit) != 1)
+	if (fscanf(f, " commit %" SCNu64 " stamp %" SCNu64, &place->commit, &place->stamp) < 1)
 		place->commit = 0;
 	fclose(f);
 	place->log[found ? strcspn(place->log, "\n") : 0] = '\0';
@@ -73,8 +73,10 @@ static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
 		return found;
 	if (!found || (place->incarnation && other.incarnation > place->incarnation))
 		*place = other;
-	if (other.incarnation == place->incarnation)
-		place->commit = max(place->commit, other.commit);
+	if (other.incarnation == place->incarnation && other.commit > place->commit) {
+		place->commit = other.commit;
+		place->stamp = other.stamp;
+	}
 	place->only_in_conf = !found;
 	return true;
 }
@@ -85,17 +87,17 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 	return place_read(conf->name, conf->node, place);
 }
 
-/* Write or restore the note.  A failure is only a warning, because a node runs without it. */
-void ctl_place_store(const char *name, const struct ctl_place *place)
+static void place_store(const char *name, const struct ctl_place *place, bool warn)
 {
-	char path[PATH_MAX], text[PATH_MAX + 128];
+	char path[PATH_MAX], text[PATH_MAX + 192];
 	enum copy copy;
 	int ret;
 
 	snprintf(text, sizeof(text), "%s\ngroup 0x%016jx node %u incarnation %ju\n", place->log,
 		 (uintmax_t)place->group_id, place->node, (uintmax_t)place->incarnation);
 	if (place->commit)
-		sprintf(text + strlen(text), "commit %ju\n", (uintmax_t)place->commit);
+		sprintf(text + strlen(text), "commit %ju stamp %ju\n", (uintmax_t)place->commit,
+			(uintmax_t)place->stamp);
 	for (copy = IN_STATE; copy < COPIES; copy++) {
 		if (path_in(copy, name, ".place", path))
 			continue;
@@ -104,10 +106,16 @@ void ctl_place_store(const char *name, const struct ctl_place *place)
 			continue;
 		}
 		ret = raft_logfile_dir_make(path) ?: replace_file(path, text, 0666, 0);
-		if (ret && (copy == IN_STATE || ret != -EROFS))
+		if (ret && warn && (copy == IN_STATE || ret != -EROFS))
 			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",
 				 path, strerror(-ret));
 	}
+}
+
+/* Write or restore the note.  A failure is only a warning, because a node runs without it. */
+void ctl_place_store(const char *name, const struct ctl_place *place)
+{
+	place_store(name, place, true);
 }
 
 /* Note that the group @name, whose status is @st, runs with @log. */
@@ -134,27 +142,51 @@ static bool is_gone(const char *path)
 	return unlocked;
 }
 
-/*
- * A mv to another file system copies the log, and a running node goes on with the deleted original.
- * The stop destroys that file, so note the index that the copy must reach.
- */
-void ctl_place_note_stop(const char *group)
+/* Return a number that tells @log from its copies, or 0.  A node's writes leave the ctime alone. */
+uint64_t ctl_place_stamp(const char *log)
+{
+	struct stat st;
+
+	if (stat(log, &st))
+		return 0;
+	if (S_ISBLK(st.st_mode))
+		return st.st_rdev;
+	return (st.st_ctim.tv_sec * RAFT_NS_PER_S + st.st_ctim.tv_nsec) ^ st.st_ino;
+}
+
+/* Build the note for the stop of @group.  Returns false if its start was not noted. */
+static bool place_at_stop(const char *group, struct raft_ioc_status *st, struct ctl_place *place)
 {
 	int err, fd = raft_ioc_open(O_RDONLY);
-	struct raft_ioc_status st;
-	struct ctl_place place;
 
 	if (fd < 0)
-		return;
-	err = raft_ioc_attach(fd, group) ?: raft_ioc_status(fd, &st, NULL);
+		return false;
+	err = raft_ioc_attach(fd, group) ?: raft_ioc_status(fd, st, NULL);
 	close(fd);
-	if (err || st.failed || !place_read(st.name, st.node_id, &place))
-		return;
-	if (place.group_id != st.group_id || place.node != st.node_id ||
-	    place.incarnation != st.incarnation || !is_gone(place.log))
-		return;
-	place.commit = min(st.commit, st.durable);
-	ctl_place_store(st.name, &place);
+	if (err || st->failed || !place_read(st->name, st->node_id, place))
+		return false;
+	if (place->group_id != st->group_id || place->node != st->node_id ||
+	    place->incarnation != st->incarnation)
+		return false;
+	place->commit = min(st->commit, st->durable);
+	place->stamp = is_gone(place->log) ? 0 : ctl_place_stamp(place->log);
+	return true;
+}
+
+/*
+ * Like raft_ioc_stop(), but also note the index that a copy of the log must reach: the original may
+ * be deleted before the next start.  The note is written last, so that it cannot delay the stop.
+ */
+int ctl_place_stop(int fd, const char *group)
+{
+	struct raft_ioc_status st;
+	struct ctl_place place;
+	bool noted = place_at_stop(group, &st, &place);
+	int err = raft_ioc_stop(fd, group);
+
+	if (!err && noted)
+		place_store(st.name, &place, false);
+	return err;
 }
 
 bool ctl_is_same_file(const char *a, const char *b)

@@ -511,11 +511,10 @@ static int group_stop(const char *group, void *arg)
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
-	ctl_place_note_stop(group);
 	/* A stop that the kernel refuses must not move the service. */
 	if (*transfer && !is_fenced(group))
 		ctl_hand_over(group);
-	ret = raft_ioc_stop(fd, group);
+	ret = ctl_place_stop(fd, group);
 	close(fd);
 	if (!ret)
 		return CTL_OK;

@@ -46,6 +46,7 @@ t_log_moved_running() {
 	mv "$TMP/node1/lib/g.log" "$TMP/renamed.log"
 	log_at "$TMP/renamed.log"
 	ctl 1 propose early
+	! ctl 1 status g | grep WARNING || fail "a renamed log counts as deleted"
 	on 1 down g
 	boot 1
 	has_log 1 early
@@ -55,6 +56,7 @@ t_log_moved_running() {
 	has_log 1 early
 	move_by_copy "$TMP/whole.log" "$TMP/early.log"
 	ctl 1 propose late
+	status_says 1 'WARNING  the log file was deleted'
 	on 1 down g
 	none_starts 'moved or copied while the node ran'
 	on_machine 1 "$(grep -o 'raftctl up g --log.*' "$TMP/err")"
@@ -63,6 +65,25 @@ t_log_moved_running() {
 	has_log 1 early
 }
 t "a log that was moved while the node ran starts only if it is whole" t_log_moved_running 1
+
+t_log_original_deleted() {
+	local log=$TMP/node1/lib/g.log
+	create --force
+	ctl 1 propose early
+	cp -a "$log" "$TMP/early.log"
+	ctl 1 propose late
+	on 1 down g
+	cp -a "$log" "$TMP/whole.log"
+	cp -a "$TMP/early.log" "$log"
+	none_starts 'moved or copied while the node ran'
+	rm "$log"
+	log_at "$TMP/early.log"
+	none_starts 'moved or copied while the node ran'
+	log_at "$TMP/whole.log"
+	boot 1
+	has_log 1 "early late"
+}
+t "an early copy is refused even if the original is gone, and a later copy starts" t_log_original_deleted 1
 
 t_log_left_behind() {
 	RAFT_LOG=/var/lib/raft/g.log raft_conf g 1 -s 1M
