@@ -70,6 +70,16 @@ static bool lacks_room(const struct lead *l, const struct raft_ioc_peer *leader)
 	       (leader->flags & RAFT_PEER_UNFIT && !lead_log_current(l));
 }
 
+/* Is this follower's log full, while the others may go on without it? */
+static bool is_full_alone(const struct lead *l, const struct raft_ioc_peer *leader)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+
+	return l->features & RAFT_FEATURE_LOG_RESERVE && st->role != RAFT_ROLE_LEADER &&
+	       st->state & RAFT_STATUS_FULL && !(st->state & RAFT_STATUS_QUORUM_FULL) &&
+	       leader->flags & RAFT_PEER_FIT;
+}
+
 /* Returns why this follower may have missed the report of a stop, or NULL. */
 static const char *doubt_report(const struct lead *l)
 {
@@ -105,6 +115,8 @@ static struct verdict judge_service(struct lead *l)
 		return (struct verdict) { "unknown", "this node hears no leader" };
 	if (leads && !lead_has_lease(&l->node.snap))
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
+	if (is_full_alone(l, leader) && !holds_claim(l, leader))
+		return (struct verdict) { "unknown", "this node's log is full: ask the leader" };
 	if (lacks_room(l, leader))
 		return (struct verdict) { "nowhere", "the log is full: " LEAD_RETENTION_ADVICE };
 	if (lead_log_term_compacted(l))

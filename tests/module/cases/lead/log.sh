@@ -131,6 +131,22 @@ t_lead_reserve_spent() {
 }
 t "keepers hold no elections once the reserve is spent, and their advice helps" t_lead_reserve_spent 4
 
+t_lead_full_standby() {
+	local i
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3 -s 1M
+	for i in 1 2; do ctl $i set g RetainEntries=5; hold $i; done
+	reports 3 running
+	leader=$(holder)
+	for i in {1..17}; do propose g "$leader" -q < <(commands_of 60000 | head -n 1); done
+	shows 3 full yes
+	rotate 1 1 2
+	reports "$leader" running
+	refused 1 "this node's log is full: ask the leader" ctl 3 lead g --status
+}
+t "a full standby does not deny a service that has moved without it" t_lead_full_standby 4
+
 t_lead_retention() {
 	local first standby
 	rm -rf /run/raft
