@@ -181,7 +181,7 @@ static const char *barrier_text(int error)
 	case -ENOTCONN:
 		return "this node is not a member of the group: nobody answers it";
 	case -ETIMEDOUT:
-		return "timed out: no leader answered that has a majority";
+		return "timed out: no leader answered that has a majority, or this node is lagging";
 	}
 	return NULL;
 }

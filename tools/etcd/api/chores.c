@@ -209,7 +209,7 @@ static void log_size_check(const struct raft_ioc_status *status)
 		return;
 	next = 2 * used;
 	warnx("the store (%ju MiB) has outgrown the log (%ju MiB), so snapshots are too frequent",
-	      (uintmax_t)used >> 20, (uintmax_t)status->log_size >> 20);
+	      (uintmax_t)howmany(used, 1 << 20), (uintmax_t)status->log_size >> 20);
 	warnx("run this on one node at a time: raftctl resize %s %juM", status->name,
 	      (uintmax_t)howmany(used, 1 << 20) * LOG_PER_STORE);
 }
