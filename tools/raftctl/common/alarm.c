@@ -115,7 +115,7 @@ void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap)
 	}
 	if (st->state & RAFT_STATUS_LOG_DELETED)
 		fputs("  WARNING  the log file was deleted, or moved to another file system, while in use\n"
-		      "           a stop or crash destroys it, and a copy is outdated: run raftctl backup now\n",
+		      "           a stop destroys it, and any copy is old: run raftctl backup now\n",
 		      out);
 	if (st->state & RAFT_STATUS_REJOINED)
 		fputs("  WARNING  this node lists only itself, but has rejoined a running group\n"
