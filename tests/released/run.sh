@@ -42,6 +42,8 @@ test_sim() {
 		return
 	fi
 	tap_include "$version" scenarios
+	# 24b59c5 fails two other modes. In "stay", it keeps transferring leadership to a node that cannot
+	# lead. In "long", it forgets the last proposal of an absent node, which then cannot propose.
 	for mode in life uneven full; do
 		tap_check "$version: random mixed groups, $mode, seeds 1..$seeds" \
 			"build/raft-sim-$version" fuzz --mode $mode --seeds 1..$seeds --jobs 2
