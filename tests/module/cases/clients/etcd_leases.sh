@@ -31,18 +31,20 @@ trusts() {
 }
 
 t_etcd_true_ttl() {
-	local size id=0 holders
+	local size id=10 holders
 	narrow_follower 400kbit
 	is "$(ttl_of "$(call $follower lease/grant '{"TTL":2}')")" 2 "the TTL without lag"
-	# The follower lags by 0.9 seconds, and then by 3.
-	for size in 42 150; do
+	# The follower lags by 0.9 seconds, and then by 3. Leases expire at a daemon's tick, once a
+	# second, so the rounds begin at different phases of that tick.
+	for size in 42 42 42 42 150; do
+		sleep 0.35
 		ballast $size
 		call "$leader" lease/grant "{\"ID\":$((id + 1)),\"TTL\":6}" -f
 		call "$leader" lease/grant "{\"ID\":$((id + 2)),\"TTL\":6}" -f
 		call "$leader" kv/put "@$TMP/ballast" -f
 		trusts $((id + 1)) call $follower lease/keepalive "{\"ID\":$((id + 1))}" &
 		holders=($!)
-		trusts $((id + 2)) etcdctl_on $follower lease keep-alive --once $((id + 2)) &
+		trusts $((id + 2)) etcdctl_on $follower lease keep-alive --once "$(printf %x $((id + 2)))" &
 		holders+=($!)
 		trusts $((id + 3)) call $follower lease/grant "{\"ID\":$((id + 3)),\"TTL\":6}"
 		all_succeed "${holders[@]}"
