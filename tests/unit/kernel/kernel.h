@@ -266,6 +266,7 @@ struct address_space {
 
 struct inode {
 	unsigned int i_mode;
+	unsigned int i_nlink;
 	struct super_block *i_sb;
 	struct address_space *i_mapping;
 	u64 i_size;
