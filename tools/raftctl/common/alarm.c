@@ -114,7 +114,7 @@ void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap)
 			left);
 	}
 	if (st->state & RAFT_STATUS_LOG_DELETED)
-		fputs("  WARNING  the log file was deleted, or moved to another file system, while in use\n"
+		fputs("  WARNING  the log file was deleted, or moved to another file system\n"
 		      "           a stop destroys it, and any copy is old: run raftctl backup now\n",
 		      out);
 	if (st->state & RAFT_STATUS_REJOINED)
