@@ -23,7 +23,7 @@ cp "$RAFT_TOOLS"/{raft-bench,module-crowd} /run
 ulimit -n 8192 -s 256
 lab_net_up 3
 raft_load
-raft_conf g 3 -s 32M
+raft_conf g 3 -s 64M
 raft_up g 1 2 3
 leader=$(raft_wait_leader g 1 2 3)
 thread=$(pgrep '^raft/' | sed -n "${leader}p")
