@@ -128,7 +128,8 @@ t_guard_sessions() {
 	ctl 1 backup g "$TMP/backup"
 	stop 1
 	on 1 "$RECOVER" --create --force
-	on 2 restore g "$TMP/backup" --force
+	# An older member would count the closing entries as commands.
+	refused 0 'session and number 0' on 2 restore g "$TMP/backup" --force
 	sleep 3
 	for i in 1 2; do
 		has_log $i "plain number-1 number-2"
