@@ -66,14 +66,15 @@ static void snapshot_floor(struct kunit *test)
 {
 	static const u64 floors[] = { 600, 550, 600, 601 };
 	struct raft_group *g = new_group(test);
-	unsigned long reader;
+	struct rcu_gp_oldstate reader;
 	u64 highest = 0;
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(floors); i++) {
-		reader = get_state_synchronize_rcu();
+		/* The short cookie can miss an expedited grace period. */
+		get_state_synchronize_rcu_full(&reader);
 		raft_snapshots_floor(g->snapshots, floors[i], i % 2);
-		KUNIT_EXPECT_TRUE(test, poll_state_synchronize_rcu(reader));
+		KUNIT_EXPECT_TRUE(test, poll_state_synchronize_rcu_full(&reader));
 		highest = max(highest, floors[i]);
 		KUNIT_EXPECT_EQ(test, g->floor, highest);
 	}
