@@ -22,6 +22,8 @@ unpack() {
 	for file in raftctl.8 raftctl.bash-completion; do
 		find "$tree/tools" -name $file -exec cp tools/raftctl/$file {} \;
 	done
+	# No result of a later version has been corrected.
+	git merge-base --is-ancestor "$version" 556d589b || return 0
 	find "$tree/tests" -name '*.sh' -exec sed -i -E --file=tests/released/{reworded,corrected}.sed {} +
 }
 

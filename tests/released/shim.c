@@ -104,6 +104,13 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_556D589B(...)	__VA_ARGS__
 #endif
 
+#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27) || \
+	defined(VERSION_18b4598d) || defined(VERSION_556d589b)
+#define SINCE_2B337FC3(...)
+#else
+#define SINCE_2B337FC3(...)	__VA_ARGS__
+#endif
+
 #define COPY(field)	.field = from->field
 
 static struct released_config old_config(const struct raft_config *from)
@@ -177,6 +184,8 @@ static void new_update(struct raft_update *to, const struct released_update *fro
 	SINCE_094D15E(to->incarnation = from->incarnation);
 	SINCE_094D15E(to->full_len = from->full_len);
 	SINCE_18B4598D(to->change_silent = from->change_silent);
+	SINCE_2B337FC3(to->fetch.stream = from->fetch.stream);
+	SINCE_2B337FC3(to->full_reserve = from->full_reserve);
 	/* Today's message may have more members at its end. */
 	memset(to->msgs, 0, from->n_msgs * sizeof(to->msgs[0]));
 	for (i = 0; i < from->n_msgs; i++)
@@ -250,6 +259,7 @@ static void old_status(const struct raft *r, struct raft_status *st)
 		COPY(read_rounds), COPY(n_peers),
 		SINCE_6C57F27(COPY(alarm.kind), COPY(alarm.node), COPY(alarm.detail), COPY(history),
 			      COPY(commit_hint), COPY(no_vote_until), COPY(fitness))
+		SINCE_2B337FC3(, COPY(quorum_full))
 	};
 	for (i = 0; i < old.n_peers; i++)
 		st->peers[i] = new_peer_status(&old.peers[i]);

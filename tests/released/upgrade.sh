@@ -31,7 +31,8 @@ applies() {
 	t_library | t_created | t_join_ends | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
 	t_etcd_retain) [ "$2" = 094d15e ] ;;
 	t_etcd_old_jump | t_etcd_new_jump | t_etcd_import) [[ $2 == @(094d15e|6c57f27) ]] ;;
-	t_reserve | t_retains_more) [[ $2 != @(24b59c5|094d15e|6c57f27|18b4598d) ]] ;;
+	t_retains_more) [ "$2" = 556d589b ] ;;
+	t_reserve) [[ $2 != @(24b59c5|094d15e|6c57f27|18b4598d) ]] ;;
 	t_renumber) [[ $2 == @(24b59c5|094d15e|6c57f27) ]] ;;
 	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac
