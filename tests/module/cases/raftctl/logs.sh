@@ -57,14 +57,18 @@ t_log_moved_running() {
 	move_by_copy "$TMP/whole.log" "$TMP/early.log"
 	ctl 1 propose late
 	status_says 1 'WARNING  the log file was deleted'
+	ctl 1 backup g "$TMP/backup"
 	on 1 down g
 	none_starts 'moved or copied while the node ran'
 	on_machine 1 "$(grep -o 'raftctl up g --log.*' "$TMP/err")"
 	on 1 down g
 	boot 1
 	has_log 1 early
+	stop 1
+	on 2 restore g "$TMP/backup" --force
+	has_log 2 "early late"
 }
-t "a log that was moved while the node ran starts only if it is whole" t_log_moved_running 1
+t "a log that was moved while the node ran starts only if it is whole" t_log_moved_running 2
 
 t_log_original_deleted() {
 	local log=$TMP/node1/lib/g.log
