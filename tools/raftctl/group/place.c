@@ -5,7 +5,7 @@
  * For the start at boot: a log that was there and is not there now is most likely on a
  * file system that is not mounted yet.  A new one in its place would begin the group anew,
  * if it happens to a majority.  An older log has forgotten votes and entries.  So a small file
- * notes each start.  It is never needed: without it a log is made.
+ * notes each start and clean stop.  It is never needed: without it a log is made.
  * There are two copies.  The one in /var/lib/raft may be lost together with the log, and /etc may
  * be read-only.
  */
