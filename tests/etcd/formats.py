@@ -5,11 +5,10 @@ agreement on formats.  TAP on stdout."""
 
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 from client import b64, delete, put
 from group import Group
-from harness import eventually, finish, ok
+from harness import Threads, eventually, finish, ok
 
 WRITERS = 20
 LARGE = "0123456789" * 157000
@@ -27,7 +26,7 @@ def packs():
     """Do writes that have waited together share an entry?"""
     before = int(group[1].call("maintenance/status")["raftIndex"])
     group.command("full 1")
-    with ThreadPoolExecutor(WRITERS) as pool:
+    with Threads() as pool:
         puts = pool.map(lambda n: group[1].put(f"key{n}", str(before)), range(WRITERS))
         time.sleep(0.5)
         group.command("heal 1")
@@ -62,7 +61,7 @@ def lowest_revision():
     ok(group.stores_format(2), "--format 2 on one member holds for all")
     watch = group[2].watch(key=b64("a"), start_revision=revision(2) + 100)
     group.restart(1, "--lowest-revision 5000")
-    with ThreadPoolExecutor() as pool:
+    with Threads() as pool:
         first = pool.submit(revision, 1)
         ok(eventually(lambda: "needs format 3" in group.messages()) and revision(2) < 5000,
            "--lowest-revision waits for format 3, and says so")
@@ -80,7 +79,7 @@ def cut_off():
     group.command("cut 1")
     group[2].put("key", "new")
     ok(group[1].get("key", serializable=True) == "old", "a node that is cut off falls behind")
-    with ThreadPoolExecutor() as pool:
+    with Threads() as pool:
         read, write = pool.submit(group[1].get, "key"), pool.submit(group[1].put, "held", "yes")
         time.sleep(0.2)
         ok(not read.done() and not write.done(), "its linearizable reads and its writes wait")
@@ -100,7 +99,7 @@ def late_jump(name):
     """All members have joined the restored group before its first daemon starts."""
     group.command("restore 1")
     group.start(1)
-    with ThreadPoolExecutor() as pool:
+    with Threads() as pool:
         first = pool.submit(revision, 1)
         assert group[1].request("/health", method="GET")[0] == 503
         group.start(2)

@@ -9,14 +9,16 @@ import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import time
+from concurrent.futures import Executor, Future
 from pathlib import Path
 
 from client import Client
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
 END_STREAM, END_HEADERS = 1, 4
-reported, failures = [], []
+reported, failures, reserved_ports = [], [], []
 
 
 def expect(found, wanted, name):
@@ -62,9 +64,40 @@ def wait_for(condition, seconds=120):
 
 
 def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
+    """Reserves a port until this process ends, also while its server restarts.
+
+    The kernel gives a bound port to nobody who asks for any port.  A server that names the port
+    and sets SO_REUSEADDR can still listen on it."""
+    holder = socket.socket()
+    holder.bind(("127.0.0.1", 0))
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved_ports.append(holder)
+    return holder.getsockname()[1]
+
+
+class Threads(Executor):
+    """Runs each call in a thread.  Unlike a ThreadPoolExecutor, it lets a failed test end at once,
+    although a thread still waits for a response."""
+
+    def __init__(self):
+        self.threads = []
+
+    def submit(self, function, *args, **keywords):
+        def run():
+            try:
+                future.set_result(function(*args, **keywords))
+            except BaseException as error:
+                future.set_exception(error)
+
+        future = Future()
+        self.threads.append(threading.Thread(target=run, daemon=True))
+        self.threads[-1].start()
+        return future
+
+    def __exit__(self, failure, *_):
+        if not failure:
+            for thread in self.threads:
+                thread.join()
 
 
 def ours(program, port, _directory):
@@ -126,7 +159,11 @@ class Server(Client):
         wait_for(lambda: "serves at" in self.log() or self.process.poll() is not None)
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure, *_):
+        if failure:
+            self.process.kill()
+            print(self.log(), file=sys.stderr)
+            return
         self.process.terminate()
         assert self.process.wait() == -signal.SIGTERM, self.log()
 

@@ -9,9 +9,9 @@ import random
 import signal
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import history
+from harness import Threads
 from history import LOST, NODES, SEED, client_at, ending, listen
 
 HOLDERS = 4     # at each node
@@ -65,7 +65,7 @@ def keep_listening(node, heard):
 
 history.listen = keep_listening
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
-with ThreadPoolExecutor(len(NODES) * HOLDERS) as pool:
+with Threads() as pool:
     workers = [pool.submit(work, node, number) for node in NODES for number in range(HOLDERS)]
     history.main()
     for worker in workers:

@@ -12,12 +12,11 @@ import subprocess
 import sys
 import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from client import Client, b64, put
 from group import Group
-from harness import (Server, certificate, etcdctl, eventually, expect, expect_in, finish,
+from harness import (Server, Threads, certificate, etcdctl, eventually, expect, expect_in, finish,
                      free_port, parse_metrics, running, theirs, wait_for)
 from relay import Relay, held
 
@@ -219,7 +218,7 @@ def interruptions():
         source.call("lease/grant", ID=7, TTL=900)
         source.put("early", "", lease=7)
         group.command("deaf 3")
-        with halfway(source, group[1]) as process, ThreadPoolExecutor() as pool:
+        with halfway(source, group[1]) as process, Threads() as pool:
             serves_nothing(group[2], "during an import, the group serves nothing")
             late = [pool.submit(group[3].request, "/v3/kv/" + path, {"key": b64("a")})
                     for path in ("range", "put")]

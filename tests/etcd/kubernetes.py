@@ -105,7 +105,7 @@ def failover(phase, replicas):
     expect((before["large"]["data"]["v"] == LARGE, list(deployments)), (True, ["web"]),
            f"{phase}: streaming lists have the ConfigMap of 1 MiB and the Deployment")
     victim, names = machines.leader(), []
-    crash = threading.Thread(target=victim.vanish)
+    crash = threading.Thread(target=victim.vanish, daemon=True)
     while len(names) < 10 or crash.is_alive():
         names.append(f"{phase}-{len(names)}")
         create(names[-1])

@@ -107,7 +107,7 @@ def unread_responses(server):
 os.environ["ASAN_OPTIONS"] = "quarantine_size_mb=4"
 resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, FILES))
 if FILES < 10200:
-    print(f"ok - 10,000 connections # SKIP the hard limit is {FILES} files")
+    print(f"ok - 10,000 connections # SKIP missing a hard limit of 10,200 files; it is {FILES}")
 else:
     with with_files(1024, FILES) as daemon:
         many_connections(daemon)

@@ -11,13 +11,12 @@ import re
 import sys
 import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from client import b64
 from group import Group
 from grpc_client import GrpcClient
-from harness import eventually, finish, ok
+from harness import Threads, eventually, finish, ok
 
 KEYS = {"key": b64("k"), "range_end": b64("l")}
 
@@ -57,7 +56,7 @@ class Daemon(GrpcClient):
     def stall(self, work):
         """The most CPU time that the daemon uses between two responses to another client."""
         longest, before = 0, self.cpu_ms()
-        with ThreadPoolExecutor() as pool:
+        with Threads() as pool:
             result = pool.submit(work)
             while not longest or not result.done():
                 time.sleep(0.002)

@@ -8,10 +8,9 @@ import queue
 import sys
 import time
 import threading
-from concurrent.futures import ThreadPoolExecutor
 
 import raftko
-from harness import blocking, in_child, main, raises, total_with, warnings
+from harness import Pool, blocking, in_child, main, raises, total_with, warnings
 from total import Total
 
 
@@ -70,7 +69,7 @@ def test_an_overlapping_call_has_no_effect():
                 call()
         return True
 
-    with blocking(raftko.TestGroup(1), 1) as node, ThreadPoolExecutor() as pool:
+    with blocking(raftko.TestGroup(1), 1) as node, Pool() as pool:
         assert node.run(until=lambda: pool.submit(overlap).result())
         assert pool.submit(node.propose, b"1").result() == b"1\n"
 
@@ -86,7 +85,7 @@ def test_a_threaded_node_takes_calls_from_any_thread():
     applied, commands = [], [b"%d" % n for n in range(400)]
     machine = total_with(apply=lambda _, command: applied.append(command) or command)
     with blocking(raftko.TestGroup(1), 1, machine, threaded=True) as node:
-        with ThreadPoolExecutor(8) as pool:
+        with Pool(8) as pool:
             for propose in node.propose, raftko.BlockingSession(node).propose:
                 assert list(pool.map(propose, commands)) == commands
         node.snapshot()
@@ -116,7 +115,7 @@ def test_a_threaded_node_applies_by_itself_and_keeps_timeouts():
 
 def test_a_threaded_node_fails_all_its_callers():
     machine = total_with(apply=lambda *_: node.barrier())
-    with raises(OSError, "must not wait"), ThreadPoolExecutor(4) as pool:
+    with raises(OSError, "must not wait"), Pool(4) as pool:
         with blocking(raftko.TestGroup(1), 1, machine, threaded=True) as node:
             errors = [f.exception() for f in [pool.submit(node.propose, b"1") for _ in range(20)]]
             node.run()

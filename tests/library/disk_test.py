@@ -216,11 +216,14 @@ def test_the_notes_example_over_http():
         assert post("c", "/delete", "id=1") == [["query"]] and post("d", "/delete?id=1") == []
         assert post("e", "/delete?id=2") == [["form"]]
 
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
-    client = http.client.HTTPConnection("127.0.0.1", port)
-    database = notes.Database(Path("notes"), raftko.TestGroup(1).node(1))
-    in_child(child)
+    # The bound socket reserves the port, and SO_REUSEADDR lets the server listen on it.
+    with socket.socket() as holder:
+        holder.bind(("127.0.0.1", 0))
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        port = holder.getsockname()[1]
+        client = http.client.HTTPConnection("127.0.0.1", port)
+        database = notes.Database(Path("notes"), raftko.TestGroup(1).node(1))
+        in_child(child)
     assert "RETURNING" not in str(notes.WRITES), "it needs SQLite 3.35"
 
 

@@ -5,15 +5,22 @@ import asyncio
 import contextlib
 import logging
 import os
-import sys
 import tempfile
 import traceback
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import raftko
 from total import Total
 
 raises = unittest.TestCase().assertRaisesRegex
+
+
+class Pool(ThreadPoolExecutor):
+    """After an exception, its threads may be blocked for ever, so it does not wait for them."""
+
+    def __exit__(self, failure, *_):
+        self.shutdown(wait=not failure)
 
 
 def blocking(group, node, machine=None, **options):
@@ -75,4 +82,6 @@ def main(names):
             traceback.print_exc()
             print(f"not ok {n} - {test.__name__}", flush=True)
             failed = True
-    sys.exit(failed)
+    if failed:
+        # A normal exit would wait for the threads of the failed test.
+        os._exit(1)

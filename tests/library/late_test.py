@@ -15,11 +15,10 @@ import threading
 import time
 import types
 import unittest
-from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import raftko
-from harness import begin_snapshot, blocking, main, raises, total_with, warnings
+from harness import Pool, begin_snapshot, blocking, main, raises, total_with, warnings
 from total import Total
 
 short_grace = mock.patch("raftko._late.GRACE", 0.01)
@@ -71,7 +70,7 @@ def test_a_stream_that_a_thread_has_is_discarded():
              lambda _, out: threading.Thread(target=write, args=[out]).start(),
              taken_from_a_list, closed_too_early)
     for n, slip in enumerate(slips):
-        with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
+        with Pool(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
             stack.callback((go := threading.Event()).set)
             pool.submit(go.wait)
             with blocking(raftko.TestGroup(1), 1, with_header(slip)) as node:
@@ -88,7 +87,7 @@ def test_the_function_and_the_child_of_a_save_are_checked_too():
 
     for options in ({"machine": total_with(save=lambda *args: lambda: slip(*args))},
                     {"machine": total_with(save=slip), "save_in_child": True}):
-        with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
+        with Pool(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
             stack.callback((go := threading.Event()).set)
             pool.submit(go.wait)
             with blocking(raftko.TestGroup(1), 1, **options) as node:
@@ -163,7 +162,7 @@ def test_a_save_that_keeps_a_writer_takes_snapshots():
 
 @short_grace
 def test_a_save_that_awaits_a_pool_takes_snapshots():
-    with ThreadPoolExecutor() as pool, multiprocessing.pool.ThreadPool(2) as other:
+    with Pool() as pool, multiprocessing.pool.ThreadPool(2) as other:
         for rest in (lambda *args: pool.submit(Total.save, *args).result(),
                      lambda *args: pool.submit(keep_csv, *args).result(),
                      lambda *args: other.apply(Total.save, args)):
@@ -261,7 +260,7 @@ def test_a_child_with_unfinished_work_is_not_trusted():
         out.write(b"5")
 
     def queue_a_call(_, out):
-        ThreadPoolExecutor(1).submit(lambda _: time.sleep(600), out)
+        Pool(1).submit(lambda _: time.sleep(600), out)
 
     for machine in with_thread(compute), with_thread(write_late), with_header(queue_a_call):
         with warnings() as seen:

@@ -11,13 +11,13 @@ import sqlite3
 import sys
 import threading
 import time
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from pathlib import Path
 from unittest import mock
 
 import raftko
-from harness import (begin_snapshot, blocking, in_child, main, raises, total_with, warnings,
-                     ways_to_save)
+from harness import (Pool, begin_snapshot, blocking, in_child, main, raises, total_with,
+                     warnings, ways_to_save)
 from total import Total
 
 
@@ -80,7 +80,7 @@ def test_load_and_commit_must_finish_too():
 
 def test_a_finished_future_is_accepted():
     def save(self, out):
-        with ThreadPoolExecutor() as pool:
+        with Pool() as pool:
             return pool.submit(Total.save, self, out)
 
     assert total_after_restart(save_five(machine=total_with(save=save))) == 5
