@@ -9,7 +9,7 @@ set -eu
 cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-allowed='^(raft_payload_(get|put|bytes)|crc32c|crypto_aead_xchacha20poly1305_ietf_(en|de)crypt|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$'
+allowed='^(raft_payload_(get|put|bytes)|crc32c|raft_cipher_(seal|open)|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$'
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 n=0

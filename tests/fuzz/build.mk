@@ -7,8 +7,8 @@ fuzzer = $(call program,fuzz/$1_fuzz,fuzz,tests/fuzz/$1_fuzz.c $2,$3) $(eval fuz
 
 $(call fuzzer,conf,$(CONF_SRC))
 $(call fuzzer,disk,$(DISK_SRC))
-$(call fuzzer,slot,$(PLAIN_CORE_SRC),-lsodium)
-$(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)),-lsodium)
+$(call fuzzer,slot,$(PLAIN_CORE_SRC))
+$(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)))
 $(call fuzzer,etcd,$(ETCD_STORE),-lsodium)
 # The daemon without its event loop.
 $(call fuzzer,grpc,$(ETCD_STORE) $(ETCD_SERVICES) tests/etcd/test_module.c $(RAFTKO_SRC),$(ETCD_LIBS))

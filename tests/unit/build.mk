@@ -4,6 +4,8 @@
 
 UNITS := $(patsubst tests/unit/%_test.c,%,$(wildcard tests/unit/*_test.c))
 WAL_UNITS := wal wal_crash wal_read
+# These need libsodium.  The others need only libc.
+SODIUM_UNITS := backup key recover seal
 # These are built once more with the mutants, for mutants.sh.
 MUTANT_UNITS := core disk disk_sweep frag seal slot window wire $(WAL_UNITS)
 
@@ -11,7 +13,8 @@ UNIT_conf := $(CONF_SRC)
 UNIT_settings := $(CONF_SRC)
 UNIT_text := $(TEXT_SRC)
 UNIT_logfile := tools/raftctl/disk/logfile.c tools/raftctl/common/progress.c $(TEXT_SRC)
-UNIT_key := tools/raftctl/common/key.c tools/raftctl/common/key_file.c kmod/format/key.c
+UNIT_key := tools/raftctl/common/key.c tools/raftctl/common/key_file.c kmod/format/key.c $(CIPHER_SRC)
+UNIT_seal := $(PLAIN_CORE_SRC) $(SEAL_SRC) $(CIPHER_SRC)
 UNIT_rank := tools/raftctl/lead/rank.c $(PLAIN_CORE_SRC)
 UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
 UNIT_sim_total := tools/sim/fuzz/fuzz_total.c $(PLAIN_CORE_SRC)
@@ -39,9 +42,10 @@ $(WAL_OBJECTS): FILE_FLAGS := -I$(B)/unit/kernel -Itests/unit/kernel -Itests/uni
 $(B)/obj/%_test.o: FILE_FLAGS := -Itests/unit -Ikmod/tests
 
 unit_src = tests/unit/$1_test.c $(or $(UNIT_$1),$(PLAIN_CORE_SRC))
-$(foreach t,$(UNITS),$(call program,unit/$t_test,asan,$(call unit_src,$t),-pthread -lsodium))
+unit_libs = -pthread $(if $(filter $1,$(SODIUM_UNITS)),-lsodium)
+$(foreach t,$(UNITS),$(call program,unit/$t_test,asan,$(call unit_src,$t),$(call unit_libs,$t)))
 $(foreach t,$(MUTANT_UNITS),$(call mutant_program,unit-mutants/$t_test,mutant,\
-	$(call unit_src,$t) tests/unit/mutant.c,-pthread -lsodium))
+	$(call unit_src,$t) tests/unit/mutant.c,$(call unit_libs,$t)))
 
 .PHONY: unit-tests unit-mutants
 unit-tests: $(UNITS:%=$(B)/unit/%_test)

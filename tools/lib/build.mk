@@ -44,11 +44,14 @@ IOC_SRC := tools/lib/ioc.c tools/lib/ioc_text.c $(TEXT_SRC)
 # Needs -lsodium.
 BACKUP_SRC := $(addprefix tools/lib/,backup.c backup_format.c ioc.c spool.c) $(TEXT_SRC)
 
-# The pure parts of the module also run in user space.  kmod/format/seal.c needs -lsodium.
+# The pure parts of the module also run in user space.
 DISK_SRC := $(sort $(wildcard kmod/format/disk*.c)) tools/lib/env/crc32c.c
 STORE_SRC := $(DISK_SRC) kmod/format/members.c kmod/format/snapshot_head.c
 OFFLINE_SRC := tools/lib/offline.c $(STORE_SRC) $(TEXT_SRC)
-CORE_SRC := $(sort $(wildcard kmod/core/*.c kmod/transport/*.c kmod/format/*.c)) \
+# SEAL_SRC needs a cipher, and CIPHER_SRC needs -lsodium.
+SEAL_SRC := $(addprefix kmod/format/,key.c replay_window.c seal.c)
+CIPHER_SRC := tools/lib/env/cipher.c
+CORE_SRC := $(filter-out $(SEAL_SRC),$(sort $(wildcard kmod/core/*.c kmod/transport/*.c kmod/format/*.c))) \
 	tools/lib/env/crc32c.c
 # The core with payloads that are plain bytes.
 PLAIN_CORE_SRC := $(CORE_SRC) tools/lib/env/payload_plain.c

@@ -6,15 +6,15 @@
 
 SCENARIO_SRC := $(sort $(wildcard tools/sim/scenario/*.c))
 SIM_SRC := tools/sim/main.c $(sort $(wildcard tools/sim/*/*.c)) \
-	tools/lib/page.c $(CORE_SRC) $(LINCHECK_SRC)
+	tools/lib/page.c $(CORE_SRC) $(SEAL_SRC) $(LINCHECK_SRC)
 
 # The checker only observes: see state/state.h.
 $(call objects,plain,$(wildcard tools/sim/check/*.c)): FILE_FLAGS := -DOBSERVED=const \
 	-Werror=discarded-qualifiers -Werror=cast-qual
 
-$(call program,raft-sim,plain,$(SIM_SRC),-lsodium)
-$(call program,raft-sim-asan,asan,$(SIM_SRC),-lsodium)
-$(call mutant_program,raft-sim-mutants,mutant,$(SIM_SRC) tools/sim/mutant.c,-lsodium)
+$(call program,raft-sim,plain,$(SIM_SRC))
+$(call program,raft-sim-asan,asan,$(SIM_SRC))
+$(call mutant_program,raft-sim-mutants,mutant,$(SIM_SRC) tools/sim/mutant.c)
 
 .PHONY: sim sim-mutants
 sim: $(B)/raft-sim
