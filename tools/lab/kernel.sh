@@ -39,7 +39,7 @@ built_hash() {
 	# shellcheck disable=SC2046
 	{
 		grep -hE '^(# )?CONFIG_' $(built_configs "$1")
-		cat "$LAB"/kernels/{um-amx,um}.patch
+		cat "$LAB"/kernels/{um-amx,um,um-faults}.patch
 		[ "$1" != um-debug ] || cat "$LAB/kernels/$1.patch"
 	} | sha256sum | cut -c1-12
 }
@@ -104,6 +104,7 @@ build() {
 	export KBUILD_BUILD_TIMESTAMP=1970-01-01 KBUILD_BUILD_USER=raft KBUILD_BUILD_HOST=raft
 	src=$(source_tree)
 	patch_once "$src" "$LAB/kernels/um.patch"
+	patch_once "$src" "$LAB/kernels/um-faults.patch"
 	patch_once "$src" "$LAB/kernels/$name.patch"
 	say "building $name in $obj: about 10 minutes on two cores, 1 with a warm ccache"
 	mkdir -p "$obj"
