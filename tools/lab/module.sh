@@ -41,7 +41,19 @@ name+=${faults:+-faults}${separate:+-separate}
 out=$top/build/module-$name log=$top/build/module-$name/build.log
 work=$CACHE/module/$name-$(sha1sum <<<"$KDIR" | cut -c1-8)
 mkdir -p "$out" "$work"
+
+# Most calls find nothing to do, and kbuild needs seconds to see that.
+inputs() {
+	echo "$KDIR ${args[*]}"
+	(cd "$top" && find Kbuild kmod uapi tools/{lab,dist}/module.sh ${faults:+tests/mutants} -type f -exec sha1sum {} + | sort)
+}
+stamp=$(inputs | sha1sum)
+if [[ -e $out/raft.ko && -e $out/stamp && $(<"$out/stamp") == "$stamp" ]]; then
+	echo "$out/raft.ko"
+	exit
+fi
 lab_lock "module-$name"
+rm -f "$out/stamp"
 use_ccache
 
 tree=$top
@@ -76,4 +88,5 @@ for ko in "$work"/*.ko; do
 	cp "$ko" "$out/ko.new"
 	mv "$out/ko.new" "$out/${ko##*/}"
 done
+[[ -e $work/.unclean || $(inputs | sha1sum) != "$stamp" ]] || echo "$stamp" >"$out/stamp"
 echo "$out/raft.ko"
