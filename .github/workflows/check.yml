@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-2.0
+name: check
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  host:
+    name: make check-host
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: make check-host
+
+  module:
+    name: make check
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      # .ci/run allows no skip for a privilege, and two tests mount file systems. User-mode Linux
+      # executes its guests' memory in /dev/shm. The init process reaps the tests' orphans.
+      options: --privileged --init --tmpfs /dev/shm:rw,exec,size=8g
+    env:
+      RAFT_CACHE: /var/cache/raft
+    steps:
+      - name: Install git and make
+        id: apt
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git make zstd
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          apt-cache policy linux-source-6.12 | sed -n 's/ *Candidate: /linux=/p' >>"$GITHUB_OUTPUT"
+      - uses: actions/checkout@v5
+        with:
+          # The tests build the released versions from the history.
+          fetch-depth: 0
+      - uses: actions/cache/restore@v4
+        id: cache
+        with:
+          path: ${{ env.RAFT_CACHE }}
+          key: lab-${{ steps.apt.outputs.linux }}-${{ hashFiles('tools/lab/kernels/*', 'tests/released/versions.sh') }}
+      - name: Build the kernel
+        if: steps.cache.outputs.cache-hit != 'true'
+        run: |
+          tests/check.sh deps kernels
+          rm -rf "$RAFT_CACHE/src"
+      # Before the tests, so that a failed test does not cost the next run a kernel build.
+      - uses: actions/cache/save@v4
+        if: steps.cache.outputs.cache-hit != 'true'
+        with:
+          path: ${{ env.RAFT_CACHE }}
+          key: ${{ steps.cache.outputs.cache-primary-key }}
+      - run: bash .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs
+          path: build/check/*.log
