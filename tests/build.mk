@@ -2,13 +2,16 @@
 # The developers' targets.  The product builds without this file and without those it includes.
 
 SANITIZE := -O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-$(call flavour,asan,$(CC) $(HOSTFLAGS) $(SANITIZE))
+# The step programs creates this file where the compiler's sanitizers do not work.
+$(call flavour,asan,$(CC) $(HOSTFLAGS) $(if $(wildcard $(B)/no-asan),-O1,$(SANITIZE)))
 
 # In this order: a later file uses the lists of sources of an earlier one.
 -include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \
 	$(addprefix tests/,unit drill etcd library fuzz logwrites module released tools))
 
-.PHONY: check check-full check-long check-installed style demo shell compile_commands.json
+.PHONY: check-host check check-full check-long check-installed style demo shell compile_commands.json
+check-host:
+	@tests/check.sh --host
 check:
 	@tests/check.sh
 check-full:
@@ -31,12 +34,14 @@ help::
 	@echo "make tools        the programs, and the developers' tools: tools/README"
 	@echo "make sim          the simulator, tools/sim/raft-sim"
 	@echo "make compile_commands.json    for clangd and other indexers"
+	@echo "make check-host   the tests without a virtual machine, as any user; installs nothing"
+	@echo "make check        the quick tests; as root on Debian, it installs their packages"
+	@echo "make check-full   the tests for a release; check-long adds soak runs and more sanitizers"
 	@echo "make check-installed    tests the installed module on a throwaway machine; CASES=..."
 	@echo
 	@echo "As root, because they install Debian packages:"
 	@echo "make demo         a cluster in virtual machines; VMS=3: one for each node"
 	@echo "make shell        a running cluster to play with"
-	@echo "make check        the quick tests; check-full: all tests; check-long: soak runs"
 	@echo "make drill        a random operator on the module: SEEDS=1-100, WORKLOAD=log"
 	@echo "make latency      latency on simulated networks and disks; PEERS=1, ROWS='lan writers-2'"
 	@echo "make count        instructions for a commit, beside libraft and etcd"

@@ -1,177 +1,311 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check.sh - runs the steps of a tier, one for each CPU at a time, and counts their results.
+# check.sh - runs the steps of a tier, one part for each CPU at a time, and counts their results.
 #
-#   check.sh [--full | --long] [STEP...]      all steps of the tier, or the named ones
+#   check.sh [--host | --full | --long] [STEP[:PART]...]      all steps of the tier, or the named ones
 #
-# A step is a function of steps.sh, and prints TAP into build/check/STEP.log. It also fails if it
-# exits non-zero without a "not ok" line, reports no test, or does not report as many as its plan says.
+# runner/steps.txt lists the steps, and runner/parts.sh divides them. A part prints TAP into a log
+# in build/check. It also fails if it exits non-zero without a "not ok" line, reports no test, does
+# not meet its plan, or exceeds its time limit.
 #
-# The full and the long tier record each step that passes. Until a file of the tree changes, a
-# repeated call counts the recorded results, and runs only the other steps. Named steps always run.
-# It also names the steps that failed in earlier calls, because a second try can hide a rare bug.
-set -u
+# The full and the long tier record each part that passes. Until one of its inputs changes, a repeated
+# call counts the record instead. Named steps always run. The summary also names parts that failed
+# earlier with the same inputs, because a second try can hide a rare bug.
+#
+#   CHECK_STRICT=1    a skip for a missing package, privilege or release is a failure
+#   CHECK_LIMIT=N     seconds for each part
+set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 2
-# shellcheck source=tools/lab/lib.sh
 . tools/lab/lib.sh
-# shellcheck source=tests/tap.sh
 . tests/tap.sh
+. tests/runner/parts.sh
+. tests/runner/processes.sh
+. tests/runner/records.sh
 
-# STEP:TIER runs from that tier on; a bare STEP runs in all tiers.
-# These run one after the other, and all later steps need them.
-SETUP=(deps kernels programs)
-# These run side by side. The slowest come first, so that the CPUs finish together.
-PARALLEL=(targets:full cases-sim build cases-vm old-tests:full ports:full histories
-	arm64:full s390x:long readme:full
-	mutants:full tool-mutants:full lab:full logwrites:full poweroff:full etcd-nodes:full module-um
-	drill cases-real style models:full upgrade fence unit count:full latency:full newest:full formats fuzz cliffs
-	crowd:full preempt-rt:full kunit tools etcd harness scenarios module-net:full purity released network no-ipv6 alarms floors)
-# These need the whole machine.
-SERIAL=({build-across,deb,kunit-debug,memory,module-{mutants,windowed,keyed,debug},races}:long
-	{fence-vms,nginx,bench-hosts,demo}:long)
-
-TIER=quick only=() out=build/check lanes=$(nproc)
+out=build/check lanes=$(nproc) tier=quick only=()
+strict=${CHECK_STRICT:-} limit=${CHECK_LIMIT:-}
+# The harness runs this script inside a step.
+unset CHECK_STRICT CHECK_LIMIT CHECK_HOST CHECK_GUESTS HOSTFLAGS_EXTRA
 for word; do
 	case $word in
-	--full | --long) TIER=${word#--} ;;
-	*)
-		[[ " ${SETUP[*]} ${PARALLEL[*]%:*} ${SERIAL[*]%:*} " == *" $word "* ]] ||
-			die "no step is called $word; the steps are: ${SETUP[*]} ${PARALLEL[*]%:*} ${SERIAL[*]%:*}"
-		only+=("$word")
-		;;
+	--host | --full | --long) tier=${word#--} ;;
+	*) only+=("$word") ;;
 	esac
 done
-# Without the step programs, two steps could build the same file at once.
-[ ${#only[@]} -lt 2 ] || only+=(programs)
-# Replace the jobserver of `make check`.
-MAKEFLAGS=-j$(nproc)
-export TIER MAKEFLAGS HOSTFLAGS_EXTRA=-Werror LC_ALL=C PYTHONDONTWRITEBYTECODE=1
+# The host tier runs its steps at the size of the quick tier. -j replaces make's jobserver.
+export TIER=${tier/host/quick} MAKEFLAGS=-j$lanes LC_ALL=C PYTHONDONTWRITEBYTECODE=1
+[ "$tier" != host ] || export CHECK_HOST=1
+# A new warning of another distribution's compiler must not prevent the tests.
+! is_debian || export HOSTFLAGS_EXTRA=-Werror
 use_ccache
-mkdir -p $out
-passed=0 failed=0 skipped=0 failures='' left_to_full=() failed_before=()
-declare -A pid=() began=()
+records=$out/passed/$TIER
+mkdir -p "$records" || die "the tests write to $PWD/build: run them in a clone of your own"
 
-# A hash of the names, modes and contents of all files, committed or not. Empty outside a git clone.
-tree_id() {
-	local files
-	mapfile -d '' files < <(git ls-files -zco --exclude-standard 2>/dev/null | sort -z)
-	[ ${#files[@]} = 0 ] || { stat -c '%a %n' "${files[@]}"; sha1sum "${files[@]}"; } 2>/dev/null | sha1sum | cut -c1-16
+declare -A TIERS=([host]=0 [quick]=1 [full]=2 [long]=3) kind=() lab=() reads=() obstacle=()
+declare -A pid=() began=() key=() broken=() unfinished=()
+steps=() queue=() left_out=() passed=0 failed=0 skipped=0 notes='' failures=''
+module_ran='' module_obstacle=''
+
+# --- Choosing ----------------------------------------------------------------
+
+is_named() { [[ " ${only[*]} " == *" $1"[\ :]* ]]; }
+
+read_steps() {
+	local step first run groups areas word
+	while read -r step first run groups areas; do
+		kind[$step]=$run lab[$step]=$groups reads[$step]=$areas
+		if [ ${#only[@]} != 0 ]; then
+			! is_named "$step" || steps+=("$step")
+		elif [ "${TIERS[$first]}" -le "${TIERS[$tier]}" ]; then
+			steps+=("$step")
+		elif [[ $tier:$first == @(host:quick|quick:full) && $run == shared ]]; then
+			left_out+=("$step")
+		fi
+	done < <(grep '^[a-z]' tests/runner/steps.txt)
+	for word in "${only[@]%%:*}"; do
+		[ -n "${kind[$word]:-}" ] || die "no step is called $word; see tests/runner/steps.txt"
+	done
 }
-# The quick tier has no records, so .ci/run never reuses a result.
-tree=''
-[ "$TIER" = quick ] || tree=$(tree_id)
-records=$out/passed/$tree/$TIER
-if [ -n "$tree" ]; then
-	mkdir -p "$records"
-	find $out/passed -mindepth 1 -maxdepth 1 ! -name "$tree" -exec rm -r {} +
-	mapfile -t failed_before < <(compgen -G "$records/*.failed")
-fi
 
-# wanted STEP[:TIER]
-wanted() {
-	[ ${#only[@]} = 0 ] || { [[ " ${only[*]} " == *" ${1%:*} "* ]]; return; }
-	case $TIER:${1#*:} in
-	quick:full) left_to_full+=("${1%:*}"); return 1 ;;
-	quick:long | full:long) return 1 ;;
+# lab_obstacle GROUP...: prints why this machine cannot run a step that needs them, if it cannot.
+lab_obstacle() {
+	local absent
+	is_debian || { echo "Debian 12 or 13 on x86_64"; return; }
+	[ "$(id -u)" != 0 ] || return 0
+	absent=$(tools/lab/deps.sh -n build "$@" | xargs)
+	echo "${absent:+packages: $absent}"
+}
+
+boots_guest() { [[ ${kind[$1]} != kernel && ${lab[$1]} == @(um|vm)* ]]; }
+
+# enqueue STEP: adds its parts, or those that were named.
+enqueue() {
+	local step=$1 groups=${lab[$1]} parts='' word
+	# shellcheck disable=SC2086
+	[[ $groups == - || -v obstacle[$groups] ]] || obstacle[$groups]=$(lab_obstacle ${groups//,/ })
+	[ -z "${obstacle[$groups]:-}" ] || { queue+=("$step"); return; }
+	parts=$(parts_of "$step" | xargs) || die "cannot list the parts of $step"
+	for word in "${only[@]}"; do
+		[[ $word != "$step":* || " $parts " == *" ${word#*:} "* ]] ||
+			die "$step has no part ${word#*:}; its parts are: ${parts:-none}"
+	done
+	[ -n "$parts" ] || queue+=("$step")
+	for word in $parts; do
+		if [[ " ${only[*]} " != *" $step:"* ]] || is_named "$step:$word"; then queue+=("$step:$word"); fi
+	done
+	[ "${kind[$step]}" != kernel ] || unfinished[$step]=1
+	! boots_guest "$step" || export CHECK_GUESTS=1
+}
+
+# kernel_step STEP: sets $kernel to the step that builds its kernel, or to -.
+kernel_step() {
+	case ${kind[$1]}:${lab[$1]} in
+	kernel:*) kernel=- ;;
+	*:um-debug*) kernel='debug-kernel' ;;
+	*:um*) kernel=kernels ;;
+	*) kernel=- ;;
 	esac
 }
 
-# Each step has its own process group, so that an interrupt can end its virtual machines, too.
-start() {
-	rm -f "$records/$1"
-	set -m
-	tests/steps.sh "${1//-/_}" >"$out/$1.log" 2>&1 </dev/null &
-	set +m
-	pid[$1]=$! began[$1]=$SECONDS
-}
-trap 'kill -- "${pid[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
+# --- Results -----------------------------------------------------------------
 
+log_of() { echo "$out/${1//[:\/]/.}.log"; }
+record_of() { echo "$records/${1//[:\/]/.}"; }
 indent() { cut -c1-200 | sed 's/^/      /'; }
 
-# count STEP PASSED FAILED SKIPPED TIME
-count() {
-	passed=$((passed + $2)) failed=$((failed + $3)) skipped=$((skipped + $4))
-	printf '== %-12s %s passed, %s failed, %s skipped, %s\n' "$@"
+# key_of PART: the hash of its inputs, if its result may be recorded. The quick tier has no records,
+# so .ci/run never reuses a result.
+key_of() {
+	local step=${1%%:*}
+	[[ -n $listing && ${kind[$step]} == @(shared|alone) ]] || return 0
+	# shellcheck disable=SC2086
+	{ echo "$environment"; inputs_of "${reads[$step]}" ${1/:/ } <<<"$listing"; } | sha1sum | cut -c1-16
 }
 
-# recorded STEP: counts the record of a step, if there is one to use.
+look_at_tree() { listing=''; [ "$TIER" = quick ] || listing=$(tree_listing); }
+
+# count PART PASSED FAILED SKIPPED TIME
+count() {
+	passed=$((passed + $2)) failed=$((failed + $3)) skipped=$((skipped + $4))
+	printf '== %-24s %s passed, %s failed, %s skipped, %s\n' "$@"
+	[ "$2" = 0 ] || ! boots_guest "${1%%:*}" || module_ran=1
+}
+
+# recorded PART: counts its record, if there is a valid one.
 recorded() {
-	local p s seconds
-	[[ ${#only[@]} = 0 && " ${SETUP[*]} " != *" $1 "* && -s $records/$1 ]] || return
-	read -r p s seconds <"$records/$1"
+	local record p s seconds
+	[ -n "${key[$1]}" ] || return
+	record=$(record_of "$1")/${key[$1]}
+	[ ! -e "$record.failed" ] || notes+="$1 failed in an earlier call with the same inputs: see $record.failed"$'\n'
+	[[ ${#only[@]} = 0 && -s $record ]] || { rm -f "$record"; return 1; }
+	read -r p s seconds <"$record"
 	count "$1" "$p" 0 "$s" "$seconds s in an earlier call"
 }
 
-# report STEP STATUS
+# record PART PASSED FAILED SKIPPED SECONDS
+record() {
+	local dir log
+	[ -n "${key[$1]}" ] || return 0
+	dir=$(record_of "$1") log=$(log_of "$1")
+	look_at_tree
+	# An input may have changed while the part ran.
+	[ "$(key_of "$1")" = "${key[$1]}" ] || return 0
+	mkdir -p "$dir"
+	if [ "$3" != 0 ]; then
+		cp "$log" "$dir/${key[$1]}.failed"
+	elif ! grep -aq "^ok\b.*$TAP_MISSING" "$log"; then
+		echo "$2 $4 $5" >"$dir/${key[$1]}"
+	fi
+}
+
+# report PART STATUS
 report() {
-	local name=$1 log=$out/$1.log problem p f s seconds=$((SECONDS - began[$1]))
+	local name=$1 log problem p f s seconds=$((SECONDS - ${began[$1]}))
+	log=$(log_of "$1")
+	[ -z "$strict" ] || sed -i "s/^\(ok\b.*\) $TAP_MISSING/not \1: may not be skipped, but is missing /" "$log"
 	if ! grep -aq '^not ok\b' "$log"; then
 		problem=$(tap_problem "$2" "$(grep -ac '^ok\b' "$log")" "$(grep -axE '1\.\.[0-9]+' "$log" | xargs)")
-		[ -z "$problem" ] || tap_fail "$name $problem" >>"$log"
+		[ -z "$problem" ] || { echo; tap_fail "$name $problem"; } >>"$log"
 	fi
 	f=$(grep -ac '^not ok\b' "$log")
 	s=$(grep -ac '^ok\b.*# *SKIP' "$log")
 	p=$(($(grep -ac '^ok\b' "$log") - s))
 	count "$name" "$p" "$f" "$s" "$seconds s"
 	sed -nE 's/^ok\b.*# *SKIP *(\S+\.scn:[0-9]+: )?/skipped: /p' "$log" | sort | uniq -c | sed 's/^ *//' | indent
-	if [ "$f" = 0 ]; then
-		[ -z "$tree" ] || [ "$(tree_id)" != "$tree" ] || echo "$p $s $seconds" >"$records/$name"
-		return
-	fi
-	[ -z "$tree" ] || cp "$log" "$records/$name.failed"
-	failures+="$(sed -nE "/^not ok\b/s/^/$name: /p" "$log" | head -20)"$'\n'
+	record "$name" "$p" "$f" "$s" $seconds
+	unset "pid[$name]" "unfinished[$name]"
+	[[ $TIER == long || ${kind[${1%%:*}]} != shared || $seconds -le 600 ]] ||
+		notes+="$name took $seconds s. If the cache was warm, divide it in tests/runner/parts.sh."$'\n'
+	[ "$f" != 0 ] || return 0
+	broken[$name]=1
+	failures+="$(sed -nE "/^not ok\b/s|^|$name: |p" "$log" | head -20)"$'\n'
 	{
 		echo "--- around the failures in $log:"
 		grep -a -B 10 -A 40 '^not ok\b' "$log" | head -n 150
 	} | indent
 }
 
-# wait_until_fewer N: until fewer than N steps run. Every 30 s, shows the last line of each.
-next_progress=10
-wait_until_fewer() {
+# --- Running -----------------------------------------------------------------
+
+start() {
+	local step=${1%%:*} part=() kernel reason
+	key[$1]=$(key_of "$1") began[$1]=$SECONDS
+	! recorded "$1" || return 0
+	kernel_step "$step"
+	reason=${obstacle[${lab[$step]}]:-${broken[$kernel]:+the results of the step $kernel}}
+	if [ -n "$reason" ]; then
+		! boots_guest "$step" || module_obstacle=$reason
+		{ tap_missing "$1" "$reason"; echo 1..1; } >"$(log_of "$1")"
+		report "$1" 0
+		return
+	fi
+	[ "$step" = "$1" ] || part=("${1#*:}")
+	# A process group of its own lets an interrupt end the part's virtual machines, too.
+	set -m
+	tests/steps.sh "${step//-/_}" "${part[@]}" >"$(log_of "$1")" 2>&1 </dev/null &
+	set +m
+	pid[$1]=$!
+}
+trap 'kill -- "${pid[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
+
+# The limits are only for hangs. They allow for an empty cache on a busy machine.
+is_overdue() {
+	local seconds=1800
+	[[ ${kind[${1%%:*}]} == shared && ${#only[@]} = 0 ]] || seconds=7200
+	[ "$TIER" != long ] || seconds=43200
+	[ $((SECONDS - ${began[$1]})) -gt "${limit:-$seconds}" ]
+}
+
+end_overdue() {
+	local verdict
+	verdict=$(tap_fail "time limit after $((SECONDS - ${began[$1]})) s, in $(running_program "${pid[$1]}")" \
+		<(command_lines "${pid[$1]}"))
+	end_family "${pid[$1]}"
+	printf '\n%s\n' "$verdict" >>"$(log_of "$1")"
+	report "$1" 1
+}
+
+# Reports the parts that have ended. Every 30 s, shows the program and the last line of the others.
+next_progress=30
+poll() {
 	local name
-	while [ ${#pid[@]} -ge "$1" ]; do
-		sleep 0.2
-		for name in "${!pid[@]}"; do
-			if ! kill -0 "${pid[$name]}" 2>/dev/null; then
-				wait "${pid[$name]}"
-				report "$name" $?
-				unset "pid[$name]"
-			elif [ $SECONDS -ge $next_progress ]; then
-				echo "... $name: $(tail -n 1 "$out/$name.log" | tr -d '\r' | cut -c1-110)" | indent
-			fi
-		done
-		[ $SECONDS -lt $next_progress ] || next_progress=$((SECONDS + 30))
+	sleep 0.1
+	for name in "${!pid[@]}"; do
+		if ! kill -0 "${pid[$name]}" 2>/dev/null; then
+			wait "${pid[$name]}"
+			report "$name" $?
+		elif is_overdue "$name"; then
+			end_overdue "$name"
+		elif [ $SECONDS -ge $next_progress ]; then
+			printf '      ... %s, in %.40s: %.70s\n' "$name" "$(running_program "${pid[$name]}")" \
+				"$(tail -n 1 "$(log_of "$name")" | tr -d '\r\0')"
+		fi
 	done
+	[ $SECONDS -lt $next_progress ] || next_progress=$((SECONDS + 30))
 }
 
-# run_steps LANES STEP[:TIER]...
-run_steps() {
-	local step
-	for step in "${@:2}"; do
-		wanted "$step" && ! recorded "${step%:*}" || continue
-		wait_until_fewer "$1"
-		start "${step%:*}"
+wait_for_all() { while [ ${#pid[@]} != 0 ]; do poll; done; }
+run_alone() { wait_for_all; start "$1"; wait_for_all; }
+
+# Starts the first part of the queue that waits for no kernel. Fails if there is none, or no free CPU.
+start_next() {
+	local i part kernel
+	[ ${#pid[@]} -lt "$lanes" ] || return
+	for i in "${!queue[@]}"; do
+		part=${queue[i]}
+		kernel_step "${part%%:*}"
+		[ -z "${unfinished[$kernel]:-}" ] || continue
+		unset "queue[i]"
+		case ${kind[${part%%:*}]} in
+		setup) run_alone "$part"; end_if_failed ;;
+		alone) run_alone "$part" ;;
+		*) start "$part" ;;
+		esac
+		return 0
 	done
-	wait_until_fewer 1
+	return 1
 }
 
-for step in "${SETUP[@]}"; do [ $failed != 0 ] || run_steps 1 "$step"; done
-if [ $failed = 0 ]; then
-	run_steps "$lanes" "${PARALLEL[@]}"
-	run_steps 1 "${SERIAL[@]}"
-else
-	echo "The setup failed, so no test has run."
+end_if_failed() {
+	[ $failed != 0 ] || return 0
+	echo "A first step failed, so the other steps have not run."
+	finish
+}
+
+module_verdict() {
+	case $module_ran:$module_obstacle in
+	1:) echo "The module was tested, in virtual machines." ;;
+	1:*) echo "The module was tested only in part: missing $module_obstacle." ;;
+	:) echo "The module was not tested." ;;
+	*) echo "The module was not tested: missing $module_obstacle." ;;
+	esac
+}
+
+finish() {
+	if [ ${#left_out[@]} != 0 ]; then
+		echo "Skipped, and left to make check$([ "$tier" = host ] || echo -full): ${left_out[*]}."
+		skipped=$((skipped + ${#left_out[@]}))
+	fi
+	printf '%s' "$notes" "$failures"
+	printf 'took %s s; logs are in %s\n' $SECONDS "$out"
+	[ ${#only[@]} != 0 ] || module_verdict
+	printf '%s passed, %s failed, %s skipped\n' $passed $failed $skipped
+	exit $((failed > 0 || passed == 0))
+}
+
+read_steps
+listing=''
+# Listing the parts needs git and Python, which this step installs.
+if [ "${steps[0]}" = deps ]; then
+	run_alone deps
+	end_if_failed
+	unset 'steps[0]'
 fi
-if [ ${#left_to_full[@]} != 0 ]; then
-	echo "Skipped, and left to make check-full: ${left_to_full[*]}."
-	echo "It also has all cases of the module, more kernels and seeds, and all released versions."
-	skipped=$((skipped + ${#left_to_full[@]}))
-fi
-for log in "${failed_before[@]}"; do
-	echo "$(basename "$log" .failed) failed in an earlier call on this tree: see $log"
-done
-printf '%s' "$failures"
-printf 'took %s s; logs are in %s\n' $SECONDS "$out"
-printf '%s passed, %s failed, %s skipped\n' $passed $failed $skipped
-[ $failed = 0 ] && [ $passed -gt 0 ]
+look_at_tree
+environment=$(surroundings)
+for step in "${steps[@]}"; do enqueue "$step"; done
+# Without the step programs, two parts could build the same file at once.
+[[ ${#queue[@]} -lt 2 || " ${queue[*]} " == *" programs "* ]] || queue=(programs "${queue[@]}")
+while [ ${#queue[@]} != 0 ]; do start_next || poll; done
+wait_for_all
+finish

@@ -9,12 +9,12 @@ set -eu
 cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-allowed='^(raft_payload_(get|put|bytes)|crc32c|raft_cipher_(seal|open)|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$'
+allowed='^(raft_payload_(get|put|bytes)|crc32c|raft_cipher_(seal|open)|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|bcmp|__stack_chk_(fail|guard)|_GLOBAL_OFFSET_TABLE_)$'
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 n=0
 for f in kmod/{core,transport,format}/*.c; do
-	gcc -std=gnu11 -O2 -c -Itools/lib/env -Ikmod \
+	${CC:-cc} -std=gnu11 -O2 -U_FORTIFY_SOURCE -c -Itools/lib/env -Ikmod \
 		-o "$dir/$(basename "$f" .c).o" "$f"
 	if grep -nE '#include *<|\b(LINUX_VERSION_CODE|BUG|BUG_ON)\b' "$f" >&2; then
 		tap_fail "purity: $f includes or asks what it must not"
@@ -29,7 +29,7 @@ if [ -s "$dir/alien" ]; then
 fi
 # The check itself must be able to fail.
 echo 'long time(long *); long raft_impure(void); long raft_impure(void) { return time(0); }' >"$dir/x.c"
-gcc -c -o "$dir/x.o" "$dir/x.c"
+${CC:-cc} -c -o "$dir/x.o" "$dir/x.c"
 nm -u "$dir/x.o" | awk '{ print $2 }' | grep -vE "$allowed" | grep -qx time || {
 	tap_fail "purity: the check does not see a call of time()"
 }

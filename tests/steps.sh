@@ -2,37 +2,68 @@
 # SPDX-License-Identifier: GPL-2.0
 # steps.sh - the steps of check.sh, one function each. TAP on stdout.
 #
-#   [TIER=quick|full|long] steps.sh FUNCTION [ARGUMENT...]
+#   [TIER=quick|full|long] steps.sh FUNCTION [PART]
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
+. tests/runner/needs.sh
+. tests/runner/parts.sh
 lab=tools/lab suites=tests/module/suites TIER=${TIER:-quick}
 mapfile -t SCENARIOS < <(tests/scenarios/list.sh)
+ETCD_LIBRARIES=(libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev)
 
-# by_tier QUICK FULL [LONG]: the value for this tier.
-by_tier() { case $TIER in quick) echo "$1" ;; full) echo "$2" ;; long) echo "${3-$2}" ;; esac; }
 suite() { tap_include '' "$@"; }
 fails() { ! "$@" >/dev/null; }
 
 # --- Building ----------------------------------------------------------------
 
-deps() { tap_check "Debian packages" $lab/deps.sh build check um vm; }
-
-kernels() {
-	tap_check "Debian's kernel" $lab/kernel.sh stock
-	tap_check "the user-mode kernel" $lab/kernel.sh um
+deps() {
+	if ! is_debian; then
+		tap_skip "installing packages" "this is not Debian 12 or 13 on x86_64"
+	elif [[ $EUID != 0 && -n $($lab/deps.sh -n build check um vm) ]]; then
+		tap_missing "installing packages" "root, to run $lab/deps.sh build check um vm"
+	else
+		tap_check "Debian packages" $lab/deps.sh build check um vm
+	fi
 }
 
+# The first results need only this one program.
+simulator() {
+	make -s build/raft-sim
+	suite scenario_tap ${#SCENARIOS[@]} simulator build/raft-sim run "${SCENARIOS[@]}"
+}
+
+# Builds all programs for which this machine has the libraries. The later steps name what is missing.
 programs() {
-	local more=()
-	[ "$TIER" = quick ] || more=(unit-mutants build/{raft-sim-mutants,logwrites,logwrites-load})
+	local targets=(library libc-unit-tests build/{raft-sim,raft-sim-asan,standin.so,module-ticker})
+	! have libsodium-dev || targets+=(unit-tests)
+	! have "${ETCD_LIBRARIES[@]}" || targets+=(programs build/raft-etcd-solo)
+	! have "${ETCD_LIBRARIES[@]}" libclang-rt-dev || targets+=(fuzzers)
+	! have python3 libsodium-dev || [ "$TIER" = quick ] || targets+=(unit-mutants build/raft-sim-mutants)
+	[ "$TIER" = quick ] || targets+=(build/{logwrites,logwrites-load,released/{disk,today.o,wrap}})
+	[ -z "${CHECK_GUESTS:-}" ] || targets+=(guest-programs)
+	mkdir -p build
+	if ! needs "the programs run under ASan and UBSan" libasan8; then
+		touch build/no-asan
+	elif [ -e build/no-asan ]; then
+		rm -rf build/{no-asan,obj/asan}
+	fi
+	# Only a file that is compiled can warn. With ccache, compiling all of them again is quick.
+	[[ -n ${CHECK_HOST:-} ]] || ! have ccache || targets+=(-B)
 	echo "compiling tools and tests: two minutes with an empty cache"
-	# -B, because only a file that is compiled can warn. ccache replays the warnings.
-	tap_check "tools and tests, no warning" make -s -B HOSTFLAGS_EXTRA=-Werror guest-programs unit-tests \
-		fuzzers build/{raft-sim,raft-sim-asan,raft-etcd-solo,standin.so,drill-interrupt.so} "${more[@]}"
-	echo "compiling the module: a minute with an empty cache"
-	tap_check "module with fault hooks, no warning" $lab/module.sh um --faults --strict
+	tap_check "tools and tests compile${HOSTFLAGS_EXTRA:+, no warning}" make -s "${targets[@]}"
+}
+
+kernels() {
+	tap_check "the user-mode kernel" $lab/kernel.sh um
+	builds_for um --faults
+	[ "$TIER" = quick ] || builds_for um
+}
+
+debug_kernel() {
+	tap_check "the user-mode kernel with sanitizers" $lab/kernel.sh um-debug
+	tap_check "its module" $lab/module.sh um-debug --faults
 }
 
 # has_headers TEST KERNEL: skips TEST if Debian's archive does not have the kernel's headers.
@@ -49,18 +80,23 @@ builds_for() {
 }
 
 build() {
-	local kernel
-	for kernel in $(by_tier 6.1 "6.1 6.12 newest"); do
-		[ "$kernel" != newest ] || has_headers "module for newest" newest || continue
-		builds_for "$kernel" --sparse
-		[ "$TIER" != long ] || builds_for "$kernel" --faults
-	done
-	[ "$TIER" = quick ] || builds_for oldest
-	builds_for 6.1 --separate --sparse
-	suite tap_at_least 4 tests/floors.py kmod build/module-6.1-separate
+	needs "module for $1" sparse python3 || return 0
+	case $1 in
+	oldest) builds_for oldest ;;
+	separate)
+		builds_for 6.1 --separate --sparse
+		suite tap_at_least 4 tests/floors.py kmod build/module-6.1-separate
+		;;
+	*)
+		[ "$1" != newest ] || has_headers "module for newest" newest || return 0
+		builds_for "$1" --sparse
+		[ "$TIER" != long ] || builds_for "$1" --faults
+		;;
+	esac
 }
 
 floors() {
+	needs floors python3 "${ETCD_LIBRARIES[@]}" || return 0
 	make -s programs build/raft-sim
 	suite tap_at_least 4 tests/floors.py tools/etcd build/obj/plain
 	suite tap_at_least 4 tests/floors.py tools/raftctl build/obj/plain
@@ -74,10 +110,10 @@ build_across() {
 	for kernel in arm64 ppc64el; do ! has_headers "module for $kernel" $kernel || builds_for $kernel; done
 }
 
-ports() { tests/ports/run.sh; }
+ports() { tests/ports/run.sh "$@"; }
 arm64() { tests/ports/foreign.sh arm64; }
 s390x() { tests/ports/foreign.sh s390x; }
-targets() { tests/tools/targets.sh; }
+targets() { tests/tools/targets.sh "$@"; }
 
 deb() {
 	$lab/deps.sh deb
@@ -86,51 +122,74 @@ deb() {
 
 # --- On the host -------------------------------------------------------------
 
-style() { tests/style.sh "--$TIER"; }
-alarms() { tests/alarms.py; }
+style() { ! needs style git python3 || tests/style.sh "--$TIER"; }
+alarms() { ! needs alarms python3 || tests/alarms.py; }
 purity() { tests/purity.sh; }
-models() { if [ "$TIER" = long ]; then tests/models/run.sh --long; else tests/models/run.sh; fi; }
+# shellcheck disable=SC2046
+models() { ! needs models spin clang || tests/models/run.sh $(by_tier '' '' --long); }
 
 unit() {
 	local source name
-	make -s unit-tests
+	if have libsodium-dev; then make -s unit-tests; else make -s libc-unit-tests; fi
 	for source in tests/{unit,etcd,library}/*_test.c; do
 		name=$(basename "$source" .c)
+		[ -e "build/unit/$name" ] || needs "$name" libsodium-dev || continue
 		tap_include "$name" "build/unit/$name"
 	done
 	tap_include uapi tests/uapi/header.sh
 }
 
 tools() {
-	local name
-	make -s tools build/standin.so build/module-ticker
-	for name in raftctl commands keys watch lead documents install licences; do tap_include $name tests/tools/$name.sh; done
-	tap_include resize tests/tools/resize.py
-	tap_include library tests/library/run.sh
+	local script=tests/tools/$1.sh packages=(libsodium-dev)
+	case $1 in
+	commands) packages+=(bsdutils) ;;
+	watch) packages+=(bsdutils python3) ;;
+	lead) packages+=(procps) ;;
+	licences) packages=("${ETCD_LIBRARIES[@]}") ;;
+	resize) script=tests/tools/resize.py packages+=(python3 strace) ;;
+	library) script=tests/library/run.sh packages+=(python3{,-setuptools,-wheel} pkg-config g++ glibc-static) ;;
+	esac
+	needs "$1" "${packages[@]}" || return 0
+	make -s library build/{raftctl,raftdump,raftmklog,standin.so,module-ticker}
+	"$script"
 }
 
 harness() {
 	local script
+	needs harness python3 git gcc || return 0
 	for script in tests/harness/*_test.sh; do
-		if [[ $TIER == quick && $script == */drill_test.sh ]]; then
-			tap_skip "the drill notices broken rules" "left to make check-full"
-		else
-			suite "$script"
-		fi
+		case $script in
+		*/drill_test.sh) ;;
+		*/build_test.sh) ! needs "$script" sparse dpkg || suite "$script" ;;
+		*) suite "$script" ;;
+		esac
 	done
 }
 
-# raft-etcd compared with etcd.  The long tier adds its cost at scale, and Patroni.
+# raft-etcd compared with etcd.
 etcd() {
-	local name
+	needs "$1" "${ETCD_LIBRARIES[@]}" python3{,-grpcio,-protobuf} etcd-client openssl curl || return 0
 	make -s build/raft-etcd-solo
-	for name in same password connections; do suite tests/etcd/planned.sh $name build/raft-etcd-solo; done
-	for name in formats services; do suite tests/etcd/$name.py build/raft-etcd-solo; done
-	for name in protocols tls operations overload; do tap_include $name tests/etcd/$name.py build/raft-etcd-solo; done
-	suite tests/etcd/same.sh --random "$(by_tier 1 10 200)"
-	# shellcheck disable=SC2046
-	tap_include import tests/etcd/same.sh --import build/raft-etcd-solo $(by_tier "copy guard" "" "")
-	[ "$TIER" = long ] || return 0
+	"etcd_$1" build/raft-etcd-solo
+}
+
+etcd_api() {
+	local name
+	for name in same password connections; do suite tests/etcd/planned.sh $name "$1"; done
+	for name in formats services; do suite tests/etcd/$name.py "$1"; done
+}
+
+etcd_servers() {
+	local name
+	for name in protocols tls overload; do tap_include $name tests/etcd/$name.py "$1"; done
+	! needs operations prometheus || tap_include operations tests/etcd/operations.py "$1"
+}
+
+etcd_random() { ! needs "random requests" etcd-server || tests/etcd/same.sh --random "$(by_tier 1 10 200)"; }
+# shellcheck disable=SC2046
+etcd_import() { ! needs import etcd-server || tests/etcd/same.sh --import "$1" $(by_tier "copy guard" ''); }
+
+etcd_scale() {
 	$lab/deps.sh bench
 	make -s build/raft-etcd-plain
 	suite tests/etcd/scale.py build/raft-etcd-plain
@@ -141,17 +200,18 @@ etcd() {
 }
 
 etcd_nodes() {
-	suite tests/etcd/machines.sh nodes_admin
-	suite tests/etcd/size.sh 2000
-	suite tests/etcd/machines.sh nodes_import
-	suite tests/etcd/machines.sh kubernetes
-	suite tests/etcd/patroni.sh stuck
-	! has_headers llhttp newest || tap_include llhttp tests/etcd/llhttp.sh
+	case $1 in
+	size) suite tests/etcd/size.sh 2000 ;;
+	patroni) suite tests/etcd/patroni.sh stuck ;;
+	llhttp) ! has_headers llhttp newest || suite tests/etcd/llhttp.sh ;;
+	*) suite tests/etcd/machines.sh "$1" ;;
+	esac
 }
 
 # Below the long tier, the inputs are the same in each run.
 formats() {
 	local name fuzzer runs until
+	needs libFuzzer clang libclang-rt-dev "${ETCD_LIBRARIES[@]}" || return 0
 	make -s fuzzers
 	for name in tests/fuzz/*_fuzz.c; do
 		name=$(basename "$name" _fuzz.c)
@@ -181,7 +241,7 @@ is_refused() {
 scenarios() {
 	local file window files=("${SCENARIOS[@]}" Documentation/*.scn)
 	make -s build/raft-sim-asan
-	suite scenario_tap ${#files[@]} simulator build/raft-sim-asan run "${files[@]}"
+	suite scenario_tap ${#files[@]} "simulator, sanitized" build/raft-sim-asan run "${files[@]}"
 	# With few entries in memory, the others are read back from the disk.
 	for window in $(by_tier '' '0 3'); do
 		suite scenario_tap ${#files[@]} "simulator, $window entries in memory" \
@@ -196,7 +256,7 @@ network() {
 	[ "$TIER" != quick ] || networks=(1G/80ms/loss 100M/20ms/256K switch/64K)
 	make -s build/raft-sim
 	suite scenario_tap ${#files[@]} datagrams build/raft-sim run "${files[@]}"
-	tap_include goals tests/network.py build/raft-sim "${networks[@]}"
+	! needs goals python3 || tap_include goals tests/network.py build/raft-sim "${networks[@]}"
 }
 
 # random_runs SIMULATOR...
@@ -219,11 +279,15 @@ cliffs() {
 	tap_check "no cliff" build/raft-sim cliffs "1..$(by_tier 100 400 20000)"
 }
 
-released() { tests/released/run.sh sim "$TIER"; }
+released() { ! needs "$1" git gcc python3 libsodium-dev || tests/released/run.sh sim "$TIER" "$1"; }
 
 hunt_in_simulator() { tools/sim/mutants.sh | tee build/mutants/found; }
 
-mutants() {
+mutants() { ! needs "$1" python3 libsodium-dev || "mutants_$1"; }
+mutants_unit() { tests/unit/mutants.sh; }
+mutants_paper() { tests/mutants/paper.sh; }
+
+mutants_simulator() {
 	local name
 	make -s build/raft-sim-mutants
 	suite hunt_in_simulator
@@ -239,8 +303,6 @@ mutants() {
 	tap_check "an unknown mutant is an error" fails build/raft-sim-mutants hunt nobody --
 	tap_check "a scenario that fails without a mutant is an error" \
 		fails build/raft-sim-mutants hunt quorum-minus-one -- tests/scenarios/refused/*.scn
-	tap_include unit tests/unit/mutants.sh
-	tap_include paper tests/mutants/paper.sh
 }
 
 # --- On the module -----------------------------------------------------------
@@ -270,20 +332,22 @@ module_windowed() { on_module "module, one byte of memory" -w 1 -t 3000; }
 
 module_net() { $suites/network.sh; }
 
-# cases_on KERNEL sim|real|vm: this tier's cases for that kind of machine.
+# cases_on KERNEL sim|real|vm [FILE or FOLDER]: this tier's cases for that kind of machine.
 cases_on() {
 	local names
-	names=$(tests/module/plan.py "$TIER" "$2")
+	names=$(tests/module/plan.py "$TIER" "${@:2}")
 	# shellcheck disable=SC2086
 	tests/module/host.sh "$1" ${names:?}
 }
 
-# without_hooks sim|real FILE: the cases that ask for a fault hook go into FILE instead of the TAP.
+# without_hooks sim|real PART LIST: a case that asks for a fault hook goes into the file LIST, and is
+# no skip. If all cases of the part do, that is its one result.
 without_hooks() {
 	local line left=0
-	TEST_FAULTS='' cases_on um "$1" | while IFS= read -r line; do
+	TEST_FAULTS='' cases_on um "$1" "$2" | while IFS= read -r line; do
 		case $line in
-		'ok - '*'# SKIP a module without fault hooks') line=${line%%:*} left=$((left + 1)); echo "${line##* }" >>"$2" ;;
+		'ok - '*'# SKIP a module without fault hooks') line=${line%%:*} left=$((left + 1)); echo "${line##* }" >>"$3" ;;
+		"1..$left") printf '%s\n' "ok - the production module has no fault hooks" 1..1 ;;
 		1..*) echo "1..$((${line#1..} - left))" ;;
 		*) printf '%s\n' "$line" ;;
 		esac
@@ -293,16 +357,22 @@ without_hooks() {
 # The full tier tests the production module. Only the cases that need a fault hook or catch a mutant
 # then run on the build with hooks. The other tiers use that build alone.
 cases_in_um() {
-	local file=build/cases-with-hooks.$1
-	[ "$TIER" = full ] || { TEST_FAULTS=1 cases_on um "$1"; return; }
-	tests/module/plan.py hooks "$1" >"$file"
-	suite without_hooks "$1" "$file"
-	# shellcheck disable=SC2046
-	TEST_FAULTS=1 tap_include "with hooks" tests/module/host.sh um $(<"$file")
+	local list names
+	[ "$TIER" = full ] || { TEST_FAULTS=1 cases_on um "$@"; return; }
+	list=build/check/with-hooks.$1.${2/\//.}
+	mkdir -p build/check
+	tests/module/plan.py hooks "$@" >"$list"
+	names=$(tests/module/plan.py full "$@")
+	[ -z "$names" ] || suite without_hooks "$@" "$list"
+	names=$(xargs <"$list")
+	# shellcheck disable=SC2086
+	[ -z "$names" ] || TEST_FAULTS=1 tap_include "with hooks" tests/module/host.sh um $names
 }
-cases_sim() { cases_in_um sim; }
-cases_real() { MEMORY_SECONDS=1 cases_in_um real; }
-cases_vm() { TEST_LONG=$(by_tier '' '' 1) cases_on stock vm; }
+cases_sim() { cases_in_um sim "$@"; }
+cases_real() { MEMORY_SECONDS=1 cases_in_um real "$@"; }
+cases_vm() { TEST_LONG=$(by_tier '' '' 1) cases_on stock vm "$@"; }
+# Beside another part, nodes under KASAN would hold elections with the usual timeout.
+sanitizers() { RAFT_ET=1800ms STRESS_SECONDS=60 TEST_FAULTS=1 tests/module/host.sh um-debug "${SANITIZED_CASES[@]}"; }
 module_debug() { TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug; }
 memory() { MEMORY_SECONDS=300 TEST_LIMIT=1200 tests/module/host.sh um-debug t_memory_{direct,atomic,pages}; }
 races() { STRESS_SECONDS=300 $suites/races.sh t_stress t_replicate t_failover t_learner t_set t_snap_take; }
@@ -322,12 +392,10 @@ preempt_rt() {
 }
 
 histories() {
-	case $TIER in
+	case ${1:-$TIER} in
 	quick) HISTORY_SECONDS=20 $suites/history.sh um t_register t_no_barrier ;;
-	full)
-		suite $suites/history.sh stock
-		suite $suites/history.sh um-sim t_address t_address_ungated
-		;;
+	log) $suites/history.sh stock ;;
+	address) $suites/history.sh um-sim t_address t_address_ungated ;;
 	long)
 		HISTORY_SECONDS=900 suite $suites/history.sh stock
 		HISTORY_SECONDS=300 suite $suites/history.sh um-debug
@@ -345,25 +413,23 @@ logwrites() {
 	$suites/logwrites.sh
 }
 
-drill() { GUESTS=1 STEPS=$(by_tier 12 18 18) tests/drill/run.py "1-$(by_tier 4 32 200)"; }
+drill() { GUESTS=1 STEPS=$(by_tier 12 18 18) tests/drill/run.py "$1"; }
+drill_harness() { tests/harness/drill_test.sh; }
 poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
-upgrade() { tests/released/run.sh module "$TIER"; }
-old_tests() { tests/released/run.sh raftctl "$TIER"; }
+upgrade() { tests/released/run.sh module "$TIER" "$1"; }
+old_tests() { tests/released/run.sh raftctl "$TIER" "$1"; }
 count() { tools/bench/count.sh --tap; }
 latency() { tools/bench/latency.sh --tap; }
 crowd() { $suites/crowd.sh; }
-tool_mutants() { tests/mutants/tools.sh; }
+# shellcheck disable=SC2046
+tool_mutants() { tests/mutants/tools.sh $(mutants_of "$1" | cut -d' ' -f1); }
 module_mutants() { tests/module/mutants.sh; }
 fence() { $suites/fence.sh; }
 fence_vms() { $suites/fence-vms.sh; }
 no_ipv6() { $suites/no-ipv6.sh; }
 bench_hosts() { $suites/bench-hosts.sh; }
 nginx() { $suites/nginx.sh; }
-
-lab() {
-	# shellcheck disable=SC2046
-	$lab/selftest.sh um vm vde 6.12 $(by_tier '' '' debug)
-}
+lab() { $lab/selftest.sh "$@"; }
 
 readme() {
 	tap_include README $suites/readme.sh

@@ -11,6 +11,7 @@ cd "$(dirname "$0")/.." || exit 2
 . tests/tap.sh
 # shellcheck source=tests/lint.sh
 . tests/lint.sh
+. tests/runner/needs.sh
 [ "${1:-}" != --quick ] || LINT_LIMIT=100
 dir=build/style
 mkdir -p $dir
@@ -45,13 +46,11 @@ checkpatch() { # checkpatch IGNORED FILE...
 	[ "${PIPESTATUS[0]}" -le 1 ]
 }
 
-if [ -e $kernel_source ]; then
+if needs "checkpatch and kernel-doc" linux-source-6.12; then
 	[ -d "$scripts" ] || unpack_checkers
 	lint "checkpatch --strict, module" "$scripts" checkpatch $module_ignores < <(files {kmod,uapi}'/*.[ch]')
 	lint "checkpatch --strict, tools" "$scripts" checkpatch $tools_ignore < <(files {tools,tests,examples}'/*.[ch]')
 	lint kernel-doc "$scripts" perl "$scripts/kernel-doc" -none -Wall < <(files {kmod,uapi}'/*.[ch]')
-else
-	tap_skip "checkpatch and kernel-doc" "no linux-source-6.12 package"
 fi
 
 ! grep -rn '^#.*RAFT_FAULTS' kmod --include='*.c' --exclude=fault.c --exclude-dir=tests
@@ -85,7 +84,7 @@ tools/bench/count_report.py Documentation/performance/count.json --page Document
 		--pages Documentation/performance.rst README.md >/dev/null
 tap_result $? "figures in the documents are those on record"
 
-installed() { command -v "$1" >/dev/null || { tap_skip "$1" "not installed"; false; }; }
+installed() { needs "$1" "$1"; }
 
 installed shellcheck &&
 	lint shellcheck "$(shellcheck --version)" shellcheck -x -S warning -f gcc < <(files '*.sh')
@@ -95,7 +94,7 @@ installed mandoc && tap_check "mandoc: ${#manuals[@]} manual pages" mandoc -Tlin
 
 # The site is rebuilt only if a page or a man page has changed.
 build_site() { rm -rf $dir/html && "$1" $dir/html; }
-installed sphinx-build && lint "make html has no warning or dead link" \
+installed python3-sphinx && lint "make html has no warning or dead link" \
 	"$(files Documentation 'tools/*.[1-8]' | xargs sha1sum | sha1sum)" build_site <<<Documentation/sphinx/build.py
 
 new_python() { files '*.py' "$@" | grep -vxFf tests/python-exempt.txt; }

@@ -5,6 +5,7 @@
 #   tap_pass NAME
 #   tap_fail NAME [FILE...]             the end of each FILE follows as diagnostics
 #   tap_skip NAME REASON
+#   tap_missing NAME THING              a skip because this machine lacks THING; .ci/run forbids it
 #   tap_result STATUS NAME [FILE...]    passes if STATUS is 0
 #   tap_check NAME COMMAND...           passes if COMMAND succeeds; set -e is off inside it
 #   tap_include PREFIX COMMAND...       relays the TAP of COMMAND, with PREFIX before each name
@@ -13,10 +14,11 @@
 #
 # All but the last two return 0, so a script with set -e goes on after a failure.
 
-tap_count=0 tap_failures=0
+tap_count=0 tap_failures=0 TAP_MISSING='# SKIP missing '
 
 tap_pass() { echo "ok - $1"; tap_count=$((tap_count + 1)); }
 tap_skip() { tap_pass "$1 # SKIP $2"; }
+tap_missing() { tap_pass "$1 $TAP_MISSING$2"; }
 
 tap_fail() {
 	echo "not ok - $1"

@@ -20,7 +20,7 @@ fi
 if [ "$1" = kubernetes ] && ! command -v kube-apiserver >/dev/null; then
 	prefix=$(tools/lab/conda.sh kubernetes-server) || {
 		[ $? = 4 ] || exit 1
-		tap_skip Kubernetes "no kube-apiserver on PATH, and none from micromamba"
+		tap_missing Kubernetes "kube-apiserver on PATH, or from micromamba"
 		tap_done
 	}
 	PATH=$PATH:$prefix/bin

@@ -11,7 +11,8 @@ cd "$(dirname "$0")/../.."
 . tests/tap.sh
 # shellcheck source=tools/bench/etcd.sh
 . tools/bench/etcd.sh
-etcd=$(unpack_etcd)/etcd
+etcd=$CACHE/etcd/usr/bin/etcd
+if [ -x "$etcd" ] || ! etcd=$(type -P etcd); then etcd=$(unpack_etcd)/etcd; fi
 [ -x "$etcd" ] || die "etcd cannot be fetched"
 if [ "${1:-}" = --record ]; then
 	tests/etcd/same.py --record "$etcd"

@@ -1,14 +1,35 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# released_test.sh - a clone without the released versions skips their tests, but fails in CI.
+# released_test.sh - a clone without the released versions skips their tests, and an old test
+# is left out only if a newer version has the same one. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-copy .ci/run tests/tap.sh tests/released/{run,versions}.sh tools/lab/lib.sh
-printf 'check:\n\ttests/released/run.sh sim quick\n' >"$tmp/tree/Makefile"
-unset RAFT_NEEDS_RELEASES
-accepts "make check skips a missing release" make -C "$tmp/tree" check
-rejects ".ci/run fails without the oldest release" 'not ok - 24b59c5.*unshallow' bash "$tmp/tree/.ci/run"
+copy tests/tap.sh tests/released/{run.sh,versions.sh,distinct.py} tools/lab/lib.sh
+cd "$tmp/tree" || exit 2
+accepts "a missing release is skipped" tests/released/run.sh sim quick
+says '24b59c5 [#] SKIP missing .*unshallow'
+
+cases=tests/module/cases/raftctl/some.sh
+stand_in $cases 'SIZE=1
+t_helped() { helper; }
+t "one" t_helped
+t_guided() { follow Documentation/why.rst; }
+t "two" t_guided'
+stand_in tests/module/shared.sh $'helper() { inner; }\ninner() { old; }'
+for file in README.md Documentation/why.rst tests/tools/{lib,keys}.sh; do stand_in "$file" old; done
+git init -q && git add . && git -c user.name=x -c user.email=x commit -qm x
+
+# runs TESTS FILE EDIT [NEWER]: after this edit of the work tree, the release runs these tests.
+runs() { git checkout -q .; sed -i "$3" "$2"; tests/released/distinct.py HEAD "${@:4}" | xargs | diff - <(echo "$1"); }
+accepts "distinct.py: a comment changes nothing" runs '' $cases '1a # new'
+accepts "distinct.py: a changed case" runs t_helped $cases 's/helper/other/'
+accepts "distinct.py: ... that a newer release still has" runs '' $cases 's/helper/other/' HEAD
+accepts "distinct.py: a deleted case" runs t_helped $cases /t_helped/d
+accepts "distinct.py: a changed helper of a helper" runs t_helped tests/module/shared.sh s/old/new/
+accepts "distinct.py: a changed variable" runs 't_helped t_guided' $cases s/=1/=2/
+accepts "distinct.py: a changed recipe" runs t_guided Documentation/why.rst s/old/new/
+accepts "distinct.py: a changed host script" runs keys tests/tools/lib.sh s/old/new/
 tap_done

@@ -1,59 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check_test.sh - check.sh and its steps must not take for good what is not. TAP on stdout.
+# steps_test.sh - the steps of check.sh, and their TAP helpers, notice failures. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
-
-copy tests/{check,tap}.sh tools/lab/lib.sh
-# nproc obeys this variable.
-check() { OMP_NUM_THREADS=2 "$tmp/tree/tests/check.sh" "$@"; }
-# steps SCRIPT: what each step does; its name is in $1.
-steps() { stand_in tests/steps.sh "echo 1..1; $1"; }
-
-steps 'echo "ok - $1"'
-accepts "check.sh: steps that work" check unit kunit histories
-says '^4 passed, 0 failed, 0 skipped'
-rejects "check.sh: a step that does not exist" 'no step is called unti' check unit unti
-steps 'echo "ok - $1"; [ "$1 $TIER" != "models full" ]'
-accepts "check.sh: the quick tier" check
-says 'left to make check-full: .*models'
-says ', [1-9][0-9]* skipped$'
-rejects "check.sh: a failure in the full tier" 'models exited with 1' check --full
-steps '[ "$1" = kunit ] || echo "ok - $1"'
-rejects "check.sh: one that says nothing" 'kunit reported no test' check unit kunit
-stand_in tests/steps.sh 'echo "ok - $1"'
-rejects "check.sh: one without a plan" 'unit printed no plan' check unit
-stand_in tests/steps.sh 'echo 1..2; echo "ok - $1"'
-rejects "check.sh: one that ends early" 'unit reported 1 tests, but its plan is 1..2' check unit
-steps 'echo "not ok - $1"'
-rejects "check.sh: the setup fails, although it exits with 0" 'no test has run' check
-steps 'echo "ok - $1"; kill -KILL $$'
-rejects "check.sh: one that is killed" 'unit exited with 137' check unit
-# The first step waits for the last, which only a second lane can start.
-steps 'mkdir "$1" || exit
-for _ in {1..600}; do [ -e purity ] || [ "$1" != style ] || sleep 0.1; done
-[ "$1" = style ] && [ ! -e purity ] || echo "ok - $1"'
-accepts "check.sh: two lanes share the queue" check style unit purity
-says '^4 passed, 0 failed, 0 skipped'
-
-# Each step notes that it ran, and models fails while the file build/broken exists.
-steps 'echo "$1" >>build/ran; echo "ok - $1"; [ "$1" != models ] || [ ! -e build/broken ]'
-git -C "$tmp/tree" init -q
-echo build >"$tmp/tree/.gitignore"
-ran() { : >"$tmp/tree/build/ran"; check "${@:2}" || :; diff <(grep -xE 'unit|models' "$tmp/tree/build/ran" | sort | xargs) - <<<"$1"; }
-touch "$tmp/tree/build/broken"
-accepts "check.sh: the full tier with a failure" ran 'models unit' --full
-total=$(tail -n 1 "$tmp/said" | cut -d' ' -f1)
-rm "$tmp/tree/build/broken"
-accepts "check.sh: a second call runs only the failed step" ran models --full
-says "^$total passed, 0 failed"
-says '^models failed in an earlier call'
-accepts "check.sh: a named step runs again" ran unit --full unit
-accepts "check.sh: the quick tier reuses nothing" ran unit
-touch "$tmp/tree/new.c"
-accepts "check.sh: a changed tree starts anew" ran 'models unit' --full
 
 included() { tap_count=0 tap_failures=0; tap_include part sh -c "$1"; tap_done; }
 accepts "tap_include: a test that passes" included 'echo ok 1 - a; echo 1..1'
@@ -97,7 +48,7 @@ accepts "scenario-tap.sh: all pass" tap 3
 printf 'skip %s.scn: %s.scn:3: not here\n' d d >>"$tmp/lines"
 rejects "scenario-tap.sh: one was skipped" 'only 3 scenarios' tap 4
 
-copy tests/steps.sh tests/scenarios/list.sh
+copy tests/{steps.sh,tap.sh,runner,released/versions.sh,scenarios/list.sh} tools/lab/lib.sh
 stand_in build/raft-sim-asan 'echo "line 3: no such node"; exit 1'
 mkdir -p "$tmp/tree/tests/scenarios/some"
 refused() { echo "$1" >"$tmp/tree/x.scn" && "$tmp/tree/tests/steps.sh" is_refused x.scn; }
@@ -119,17 +70,16 @@ stand_in tests/module/plan.py '[ "$1" = hooks ] && echo t_c || echo t_a t_b t_c'
 stand_in tests/module/host.sh 'for t in "${@:2}"; do
 [ "$t$TEST_FAULTS" = t_b ] && echo "ok - $t: # SKIP a module without fault hooks" || echo "ok - $t"
 done; echo 1..$(($# - 1))'
-builds() { TIER=full "$tmp/tree/tests/steps.sh" cases_sim | sed 's/^ok - //' | paste -sd,; }
+builds() { TIER=full "$tmp/tree/tests/steps.sh" cases_sim some/file | sed 's/^ok - //' | paste -sd,; }
 accepts "steps.sh: the full tier runs the cases on the production module" builds
 says '^t_a,t_c,with hooks: t_c,with hooks: t_b,1..4$'
+stand_in tests/module/plan.py '[ "$1" = hooks ] || echo t_b'
+accepts "steps.sh: all cases of a file need a hook" builds
+says 'no fault hooks,with hooks: t_b,1..2$'
 
-# A program in build/ may be stale, but the steps of check.sh build what they run.
-checklists() { sed -n '/^Checklists/,$p' Documentation/internals/contributing.rst | paste -sd ' '; }
-runs_no_binary() { checklists | grep -v '``build/' | grep -q tests/check.sh; }
-accepts "the checklists run no program that they do not build" runs_no_binary
-steps 'echo "ok - $1"'
-# shellcheck disable=SC2046
-accepts "the checklists name steps that exist" check $(checklists | grep -oP '``tests/check.sh \K[^`]+')
+needed() { tap_count=0 tap_failures=0; . tests/runner/needs.sh; needs "a test" "$@"; }
+accepts "needs: a package that is there" needed make
+rejects "needs: packages that are not" 'SKIP missing packages: no-such python3-none$' needed no-such make python3-none
 
 copy tests/mutants/mutants.py
 mutants() { printf '%s\n' "$@" >"$tmp/tree/tests/mutants/core.txt" && "$tmp/tree/tests/mutants/mutants.py" list sim; }

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
 """alerts.py DIR - evaluates alerts.yml on the metrics that alert_fires (alarms.sh) left in DIR.
 

@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
 """plan.py - prints the cases of the module that run on one kind of machine.
 
-    plan.py quick|full|long MACHINE    the cases of a tier
-    plan.py hooks sim|real             the cases that catch a mutant, or do more with fault hooks
+    plan.py TIER MACHINE [PART]        the cases of a tier: quick, full or long
+    plan.py hooks sim|real [PART]      the cases that catch a mutant, or do more with fault hooks
+    plan.py files TIER MACHINE         a line for each file that has such cases
     plan.py named MACHINE [NAME...]    these functions, files or folders of cases/; default: all
     plan.py installed [NAME...]        a line for each, with the reason if installed.sh must skip it
 
 MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU).
+A PART is a file or folder of cases/.
 
 A line in each file of cases says where the full tier runs it:
 
@@ -152,19 +154,25 @@ def reason_to_skip(case: Case) -> str:
                  if re.search(rf"\b{program}\b", text) and not shutil.which(program)), "")
 
 
+def planned(cases: list[Case], tier: str, machine: str) -> list[Case]:
+    if tier == "quick":
+        return quick(cases, machine)
+    if tier == "full":
+        return [c for c in cases if c.declared != "long" and full_machine(c) == machine]
+    if tier == "hooks":
+        return [] if machine == "vm" else named(cases, machine, mutant_finders() | OPTIONAL_HOOKS)
+    return [c for c in cases if machine in ("vm", c.clock())]
+
+
 def main() -> None:
     cases = all_cases()
     match sys.argv[1:]:
-        case ["quick", "sim" | "real" | "vm" as machine]:
-            cases = quick(cases, machine)
-        case ["long", "vm"]:
-            pass
-        case ["long", "sim" | "real" as machine]:
-            cases = [c for c in cases if c.clock() == machine]
-        case ["full", "sim" | "real" | "vm" as machine]:
-            cases = [c for c in cases if c.declared != "long" and full_machine(c) == machine]
-        case ["hooks", "sim" | "real" as machine]:
-            cases = named(cases, machine, mutant_finders() | OPTIONAL_HOOKS)
+        case ["quick" | "full" | "long" | "hooks" as tier, "sim" | "real" | "vm" as machine, *part]:
+            cases = [c for c in planned(cases, tier, machine) if not part or c.among(set(part))]
+        case ["files", "quick" | "full" | "long" as tier, "sim" | "real" | "vm" as machine]:
+            cases = planned(cases, tier, machine) + planned(cases, "hooks", machine)
+            print(*sorted({case.file for case in cases}), sep="\n")
+            return
         case ["named", "sim" | "real" | "vm" as machine, *names]:
             cases = named(cases, machine, {short_name(name) for name in names})
         case ["installed", *names]:

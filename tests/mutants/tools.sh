@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.."
 . tests/tap.sh
 use_ccache
 unset HOSTFLAGS_EXTRA
-export TEST_FAULTS=1 RAFT_PATIENCE=${RAFT_PATIENCE:-60} RAFT_KO
+export TEST_FAULTS=1 RAFT_CACHE=$CACHE RAFT_PATIENCE=${RAFT_PATIENCE:-60} RAFT_KO
 RAFT_KO=$(tools/lab/module.sh um --faults)
 out=$PWD/build/tool-mutants tree=$(mktemp -d) top=$PWD
 trap 'rm -rf "$tree"' EXIT
@@ -25,12 +25,12 @@ build() { make -s guest-programs build/standin.so $(grep -oE 'build/\S+' <<<"$1"
 try() { if [[ $1 == t_* ]]; then tests/module/host.sh um $1; else timeout 300 $1; fi </dev/null; }
 
 build "$mutants"
-tar -c --format=posix --exclude=./{.git,'build/module-*/*',build/{check,released,fuzz,style}} . | tar -x -C "$tree"
+tar -c --format=posix --exclude=./{.git,'build/module-*/*',build/{cache,check,released,fuzz,style}} . | tar -x -C "$tree"
 cd "$tree"
 while read -r test; do
 	status=0
-	{ build "$test" && try "$test"; } >"$out/none" 2>&1 || status=$?
-	tap_result $status "without a mutant: ${test:0:100}" "$out/none"
+	{ build "$test" && try "$test"; } >"$tree/none" 2>&1 || status=$?
+	tap_result $status "without a mutant: ${test:0:100}" "$tree/none"
 done < <(grep -oP ' \Kt_\w+$' <<<"$mutants" | sort -u | xargs -r; cut -d' ' -f2- <<<"$mutants" | grep -v ^t_ | sort -u)
 
 while read -r name test; do

@@ -1,15 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# raftctl.sh VERSION [host | CASE...] - runs a released version's own tests of raftctl against
-# today's raftctl and module: its scripts for the host, and its module cases. TAP on stdout.
+# raftctl.sh VERSION TEST... - runs a released version's own tests of raftctl against
+# today's raftctl and module. A TEST is a script of tests/tools, such as keys, or a module case, such
+# as t_create. distinct.py lists them. TAP on stdout.
 #
 # corrected.sed edits the expectations that were wrong results.
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
-version=${1:?usage: raftctl.sh VERSION [host | CASE...]}
+. tests/runner/needs.sh
+version=${1:?usage: raftctl.sh VERSION TEST...}
 shift
+: "${1:?which tests? tests/released/distinct.py $version lists them}"
 tree=$PWD/build/released/$version/tree
 
 unpack() {
@@ -34,21 +37,19 @@ with_plan() {
 }
 
 on_host() {
-	local name
-	# 24b59c5 tests raftctl only on the module.
-	[ "$version" != 24b59c5 ] || return 0
-	for name in raftctl commands keys watch lead; do tap_include $name with_plan "$tree/tests/tools/$name.sh"; done
+	[ "$1" != lead ] || needs_cgroups lead || return 0
+	tap_include "$1" with_plan "$tree/tests/tools/$1.sh"
 }
 
 on_module() {
-	# shellcheck disable=SC2046
-	[ $# != 0 ] || set -- $(find "$tree/tests/module/cases" -regex '.*/\(7[02]-\|29-backup\|47-checkconf\|raftctl/\).*' \
-		-exec grep -hoP '^t ".*" \Kt_\w+' {} +)
 	TEST_FAULTS=1 tap_include '' tap_at_least $# tools/lab/boot.sh um-sim --faults -m 1024 -t 900 "$tree/tests/module/run.sh" "$@"
 }
 
 make -s guest-programs build/standin.so
 unpack
-[ "${1:-host}" != host ] || on_host
-[ "${1:-}" = host ] || on_module "$@"
+cases=()
+for name; do
+	if [[ $name == t_* ]]; then cases+=("$name"); else on_host "$name"; fi
+done
+[ ${#cases[@]} = 0 ] || on_module "${cases[@]}"
 tap_done

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/runner/needs.sh
+. "$top/tests/runner/needs.sh"
 stage=$tmp/stage
 
 install -d -m 750 "$stage/etc/raft"
@@ -22,13 +24,14 @@ is "$rc $(grep ^Condition "$units/raft@.service")" "2 " "systemctl start of a gr
 # boots UNIT: it is in the first transaction of systemd, which is printed and not carried out.
 # systemd refuses that to root.
 boots() {
+	local user=()
+	[ $EUID != 0 ] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
 	chmod -R a+rX "$tmp"
 	SYSTEMD_UNIT_PATH=$stage/etc/systemd/system:$units: HOME=/nonexistent LC_ALL=C \
-		setpriv --reuid=65534 --regid=65534 --clear-groups \
-		/lib/systemd/systemd --test --system --unit=multi-user.target >"$tmp/boot" 2>&1
+		"${user[@]}" /lib/systemd/systemd --test --system --unit=multi-user.target >"$tmp/boot" 2>&1
 	grep -qF "Action: $1 -> start" "$tmp/boot" && echo yes
 }
-if [ -x /lib/systemd/systemd ] && command -v systemctl >/dev/null; then
+if needs "systemctl enable raft@demo starts the group at boot" systemd; then
 	is "$(boots raft@demo.service)" "" "no group starts at boot unasked"
 	run systemctl --root="$stage" enable raft@demo
 	is "$rc $(cd "$stage/etc/systemd/system" && echo ./*.wants/*)" "0 ./multi-user.target.wants/raft@demo.service ./raft.target.wants/raft@demo.service" \
@@ -42,8 +45,6 @@ if [ -x /lib/systemd/systemd ] && command -v systemctl >/dev/null; then
 	rm -r "$stage/etc/systemd/system/raft.target.wants"
 	mv "$stage/etc/systemd/system/"{multi-user,raft}.target.wants
 	is "$(boots raft@demo.service)" yes "a group that raft.target wants starts at boot, too"
-else
-	tap_skip "systemctl enable raft@demo starts the group at boot" "no systemd"
 fi
 
 # runs ACTION ROLE FAILED: the command that udev would run for such an event of a group "demo",
@@ -62,7 +63,9 @@ runs() {
 	# The second form is that of Debian 13's udev.
 	sed -n "s/^run: '\(.*\)'/\1/p; s/^ *RUN{program} : //p" "$tmp/event"
 }
-if command -v udevadm >/dev/null; then
+if ! unshare -rm mount -t tmpfs none /run 2>/dev/null; then
+	tap_missing "udev starts and stops raft-leader@" "the privilege to mount in a user namespace"
+elif needs "udev starts and stops raft-leader@" udev; then
 	start="/usr/bin/systemctl --no-block start raft-leader@demo.target"
 	is "$(runs change leader none)" "$start" "udev: a node begins to lead"
 	is "$(runs add leader none)" "$start" "udev: it leads already when udev begins"
@@ -70,7 +73,5 @@ if command -v udevadm >/dev/null; then
 		# shellcheck disable=SC2086
 		is "$(runs $event)" "${start/start/stop}" "udev: it does not lead: $event"
 	done
-else
-	tap_skip "udev starts and stops raft-leader@" "no udev"
 fi
 tap_done

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/runner/needs.sh
+. "$top/tests/runner/needs.sh"
 SIM=${SIM:-$top/build/raft-sim}
 cd "$top" || exit 2
 
@@ -23,7 +25,7 @@ run "$SIM" run --html "$tmp/x.html" Documentation/partition.scn Documentation/pa
 is "$rc" 2 "a page of two runs is refused"
 
 troubles() { "$SIM" run --html "$tmp/$1.html" "tests/scenarios/trouble/$1.scn" >"$tmp/err" && node tests/tools/page.js "$tmp/$1.html"; }
-if command -v node >/dev/null; then
+if needs "the pages say who is in trouble" nodejs; then
 	is "$(troubles disk)" "node 3 waits for its disk" "the page of a slow disk"
 	is "$(troubles off)" "node 3 is off" "the page of a node that is off"
 	is "$(troubles partition)" "node 1 is cut off from the majority" "the page of a partition"
@@ -46,7 +48,5 @@ if command -v node >/dev/null; then
 	sed -i 's/node 3 ends/node 3 is leader, term 1, last 1, durable 1, committed 1/' "$tmp/recorded.html"
 	is "$(node tests/tools/page.js "$tmp/recorded.html" 'nodeOf(3).states.map((s) => s.up ? s.role : "down")' | xargs)" \
 		"down leader down" "a silent leader on another machine is drawn as down"
-else
-	tap_skip "the pages say who is in trouble" "no node.js"
 fi
 tap_done

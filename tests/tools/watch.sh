@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/runner/needs.sh
+. "$top/tests/runner/needs.sh"
 
 # seen LINE...: what the status says, of a group of three that node 1 leads. Peers are
 # "peer ID FLAGS HEARD_MS MATCH NEXT INFLIGHT".
@@ -142,29 +144,7 @@ done
 is "${name:+some}$missing" some "alerts and dashboard ask for metrics that there are"
 run python3 -m json.tool "$dist/dashboard.json"
 is "$rc" 0 "the dashboard is JSON"
-run ctl metrics
-promtool=$top/tools/lab/promtool.sh
-cp "$tmp/out" "$tmp/metrics"
-run "$promtool" check rules "$dist/alerts.yml"
-is "$rc" 0 "promtool check rules"
-run "$promtool" check metrics <"$tmp/metrics"
-is "$rc $(cat "$tmp/out" "$tmp/err")" "0 " "promtool check metrics"
-run "$promtool" test rules "$top/tests/tools/alerts_test.yml"
-is "$rc" 0 "each kind of trouble raises an alert that names the node"
-# Prometheus accepts every query of the dashboard, and the first shows an alert that has no group.
-python3 - "$dist" >"$tmp/dashboard.yml" <<'END'
-import json, sys
-queries = [panel["targets"][0]["expr"].replace("$group", "(demo)").replace("$__rate_interval", "4m")
-           for panel in json.load(open(sys.argv[1] + "/dashboard.json"))["panels"]]
-print(json.dumps({"rule_files": [sys.argv[1] + "/alerts.yml"], "tests": [{
-    "interval": "1m",
-    "input_series": [{"series": 'node_textfile_mtime_seconds{file="raft.prom"}', "values": "0x10"}],
-    "promql_expr_test": [{"expr": f"count({query})", "eval_time": "5m",
-                          "exp_samples": [] if i else [{"labels": "{}", "value": 1}]}
-                         for i, query in enumerate(queries)]}]}))
-END
-run "$promtool" test rules "$tmp/dashboard.yml"
-is "$rc" 0 "the dashboard shows an alert about old metrics"
+ctl metrics >"$tmp/metrics"
 
 mkdir "$tmp/node-exporter"
 for name in first second; do
@@ -187,4 +167,27 @@ run ctl metrics
 is "$rc $(cat "$tmp/err"; grep '^raft_group_up' "$tmp/out" | xargs)" \
 	"0 raft_group_up{group=db,node=0,group_id=0} 0 raft_group_up{group=web,node=2,group_id=0xabc} 0" \
 	"... but the configured groups, even with a faulty file"
+
+needs "Prometheus accepts the metrics, alerts and dashboard" prometheus || tap_done
+promtool=$top/tools/lab/promtool.sh
+run "$promtool" check rules "$dist/alerts.yml"
+is "$rc" 0 "promtool check rules"
+run "$promtool" check metrics <"$tmp/metrics"
+is "$rc $(cat "$tmp/out" "$tmp/err")" "0 " "promtool check metrics"
+run "$promtool" test rules "$top/tests/tools/alerts_test.yml"
+is "$rc" 0 "each kind of trouble raises an alert that names the node"
+# Prometheus accepts every query of the dashboard, and the first shows an alert that has no group.
+python3 - "$dist" >"$tmp/dashboard.yml" <<'END'
+import json, sys
+queries = [panel["targets"][0]["expr"].replace("$group", "(demo)").replace("$__rate_interval", "4m")
+           for panel in json.load(open(sys.argv[1] + "/dashboard.json"))["panels"]]
+print(json.dumps({"rule_files": [sys.argv[1] + "/alerts.yml"], "tests": [{
+    "interval": "1m",
+    "input_series": [{"series": 'node_textfile_mtime_seconds{file="raft.prom"}', "values": "0x10"}],
+    "promql_expr_test": [{"expr": f"count({query})", "eval_time": "5m",
+                          "exp_samples": [] if i else [{"labels": "{}", "value": 1}]}
+                         for i, query in enumerate(queries)]}]}))
+END
+run "$promtool" test rules "$tmp/dashboard.yml"
+is "$rc" 0 "the dashboard shows an alert about old metrics"
 tap_done

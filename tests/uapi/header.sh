@@ -9,6 +9,8 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 # shellcheck source=tests/tap.sh
 . "$top/tests/tap.sh"
+# shellcheck source=tests/runner/needs.sh
+. "$top/tests/runner/needs.sh"
 
 # Twice in one file: the guard works. -isystem for the kernel's own headers, which
 # need long long; ours is included by its path and gets every warning.
@@ -16,21 +18,24 @@ printf '#include "%s"\n#include "%s"\nstruct raft_ioc_status raft_test;\n' "$h" 
 cp "$tmp/t.c" "$tmp/t.cc"
 warn=(-Wall -Wextra -Wpedantic -Wno-long-long -Wpadded -Werror -fsyntax-only)
 for std in c90 c99 c11; do
-	tap_check "compiles alone as $std" "${CC:-gcc}" -std=$std "${warn[@]}" "$tmp/t.c"
+	tap_check "compiles alone as $std" "${CC:-cc}" -std=$std "${warn[@]}" "$tmp/t.c"
 done
 for std in c++98 c++17; do
+	needs "compiles alone as $std" "${CXX:-g++}" || continue
 	tap_check "compiles alone as $std" "${CXX:-g++}" -std=$std "${warn[@]}" "$tmp/t.cc"
 done
-if command -v clang >/dev/null; then
+if needs "compiles alone with clang" clang; then
 	tap_check "compiles alone with clang" clang -std=c90 "${warn[@]}" "$tmp/t.c"
-else
-	tap_skip "compiles alone with clang" "not installed"
 fi
-tap_check "layout on 64 bits" "${CC:-gcc}" -fsyntax-only -I"$top/uapi" "$top/tests/uapi/layout.c"
-# The headers of this machine do for both; Debian keeps asm/ where -m32 does not look.
-tap_check "layout on 32 bits, where u64 is aligned to 4" \
-	"${CC:-gcc}" -m32 -fsyntax-only -I"$top/uapi" \
-	-idirafter "/usr/include/$("${CC:-gcc}" -dumpmachine)" "$top/tests/uapi/layout.c"
+tap_check "layout on 64 bits" "${CC:-cc}" -fsyntax-only -I"$top/uapi" "$top/tests/uapi/layout.c"
+if [ "$(uname -m)" = x86_64 ]; then
+	# The headers of this machine do for both; Debian keeps asm/ where -m32 does not look.
+	tap_check "layout on 32 bits, where u64 is aligned to 4" \
+		"${CC:-cc}" -m32 -fsyntax-only -I"$top/uapi" \
+		-idirafter /usr/include/x86_64-linux-gnu "$top/tests/uapi/layout.c"
+else
+	tap_skip "layout on 32 bits" "only x86 aligns u64 to 4"
+fi
 tap_check "includes only what user space has" \
 	sh -c '! grep "^#include" "$1" | grep -vE "<linux/(ioctl|types)\.h>"' sh "$h"
 tap_check "types are fixed in size" sh -c \

@@ -47,6 +47,7 @@ $(foreach t,$(UNITS),$(call program,unit/$t_test,asan,$(call unit_src,$t),$(call
 $(foreach t,$(MUTANT_UNITS),$(call mutant_program,unit-mutants/$t_test,mutant,\
 	$(call unit_src,$t) tests/unit/mutant.c,$(call unit_libs,$t)))
 
-.PHONY: unit-tests unit-mutants
+.PHONY: unit-tests libc-unit-tests unit-mutants
+libc-unit-tests: $(patsubst %,$(B)/unit/%_test,$(filter-out $(SODIUM_UNITS),$(UNITS)))
 unit-tests: $(UNITS:%=$(B)/unit/%_test)
 unit-mutants: $(MUTANT_UNITS:%=$(B)/unit-mutants/%_test)

@@ -4,8 +4,9 @@
 # Their packages are not installed, for then they would be started on this machine.
 
 # unpack NAME PROGRAM PACKAGE...: the directory of these packages.
-unpack() {
-	local dir=$CACHE/$1 deb
+unpack() (
+	dir=$CACHE/$1
+	lab_lock "$1"
 	if [ ! -x "$dir/$2" ]; then
 		say "fetching $1"
 		rm -rf "$dir"
@@ -15,7 +16,7 @@ unpack() {
 		for deb in "$dir"/*.deb; do dpkg-deb -x "$deb" "$dir"; done
 	fi
 	echo "$dir"
-}
+)
 
 # unpack_etcd: the directory of its programs.
 unpack_etcd() {

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deps.sh - owns the list of Debian packages that building and testing need.
 #
-#   deps.sh [-n] GROUP...     groups: build um vm check headers cross arm64 s390x ports deb bench, or all
+#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports deb bench, or all
 #   deps.sh -u                only renews apt's lists
 #
 # Installs what is missing and is done in a moment if nothing is. Never installs a
@@ -19,14 +19,14 @@ group() {
 	# gcc-12: the compiler of Debian 12's kernels, which the lab also uses on Debian 13.
 	build) echo gcc gcc-12 make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
 		kmod pkg-config bash pahole ccache liburing-dev ;;
-	um) echo linux-source-6.12 ccache busybox-static gcc make libc6-dev flex bison bc libelf-dev libssl-dev \
-		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
+	# The guests run the host's programs.
+	guest) echo busybox-static kmod cpio xz-utils iproute2 ethtool nftables procps iputils-ping socat \
 		dmsetup e2fsprogs mount util-linux python3 curl ;;
-	vm) echo qemu-system-x86 busybox-static kmod cpio gzip xz-utils iproute2 ethtool nftables procps \
-		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs mount util-linux python3 curl ;;
-	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
-		gcc g++ make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin strace systemd udev \
-		etcd-client openssl python3-grpcio python3-protobuf ;;
+	um | um-debug) group guest; echo linux-source-6.12 ccache gcc make libc6-dev flex bison bc libelf-dev libssl-dev patch ;;
+	vm) group guest; echo qemu-system-x86 gzip btrfs-progs vde2 ;;
+	cases) echo git strace systemd udev etcd-client openssl python3-grpcio python3-protobuf ;;
+	check) group cases; echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy \
+		gcc g++ make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin ;;
 	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind wireguard-tools ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
 	arm64) echo gcc-12-aarch64-linux-gnu qemu-system-arm mmdebstrap ;;

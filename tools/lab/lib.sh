@@ -7,6 +7,10 @@ shopt -s inherit_errexit
 
 LAB=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 CACHE=${RAFT_CACHE:-${HOME:-/root}/.cache/raft}
+# Users such as nobody have no home.
+[[ -n ${RAFT_CACHE:-} || -w ${HOME:-/root} ]] || CACHE=${LAB%/tools/lab}/build/cache
+# Debian has depmod and mkfs only on root's PATH.
+[[ :$PATH: == *:/usr/sbin:* ]] || PATH+=:/usr/sbin:/sbin
 export LAB CACHE
 
 # Exit codes of um.sh and vm.sh beyond those of the guest's script.
@@ -30,11 +34,13 @@ debian_suite() {
 	local ID='' VERSION_CODENAME='' PRETTY_NAME='this system' file=${LAB_OS_RELEASE:-/etc/os-release}
 	[ ! -e "$file" ] || eval "$(grep -E '^(ID|VERSION_CODENAME|PRETTY_NAME)=' "$file")"
 	[[ "$ID $VERSION_CODENAME $(uname -m)" =~ ^debian\ (bookworm|trixie)\ x86_64$ ]] ||
-		die "the demo and the tests need Debian 12 or 13 on x86_64, not $PRETTY_NAME on $(uname -m)." \
-			"Nothing was installed. Run them in a container or VM of Debian." \
+		die "the virtual machines need Debian 12 or 13 on x86_64, not $PRETTY_NAME on $(uname -m)." \
+			"Nothing was installed. Use a container or VM of Debian, or run make check-host." \
 			"To install raft.ko on this system, see Documentation/operate/install.rst."
 	echo "$VERSION_CODENAME"
 }
+
+is_debian() { (debian_suite) >/dev/null 2>&1; }
 
 # lab_lock NAME: held until this process ends; fd 9.
 lab_lock() {

@@ -7,6 +7,7 @@ set -eu
 
 download() { apt-get -qq -o APT::Sandbox::User=root download "$package" >&2 </dev/null; }
 
+[ -x "$CACHE/promtool" ] || ! type -P promtool >/dev/null || exec promtool "$@"
 [ -x "$CACHE/promtool" ] || (
 	lab_lock promtool
 	[ ! -x "$CACHE/promtool" ] || exit 0

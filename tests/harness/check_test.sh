@@ -1,0 +1,112 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# check_test.sh - check.sh with mock steps: failures, hangs, other machines and records. TAP on stdout.
+# shellcheck disable=SC2016
+set -u
+cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/harness/lib.sh
+. tests/harness/lib.sh
+
+# A program in build/ may be stale, but the steps of check.sh build what they run.
+checklists() { sed -n '/^Checklists/,$p' Documentation/internals/contributing.rst | paste -sd ' '; }
+runs_no_binary() { checklists | grep -v '``build/' | grep -q tests/check.sh; }
+accepts "the checklists run no program that they do not build" runs_no_binary
+listed() { local step; for step; do [[ $step == --* ]] || grep -q "^${step%:*} " tests/runner/steps.txt; done; }
+# shellcheck disable=SC2046
+accepts "the checklists name steps that exist" listed $(checklists | grep -oP '``tests/check.sh \K[^`]+')
+defined() { local step; for step; do grep -q "^${step//-/_}()" tests/steps.sh; done; }
+# shellcheck disable=SC2046
+accepts "each step has a function" defined $(grep -o '^[a-z][^ ]*' tests/runner/steps.txt)
+
+copy .ci/run tests/{check.sh,tap.sh,runner,released/versions.sh} tools/lab/lib.sh
+cd "$tmp/tree" || exit 2
+sed -i -nE '/^(programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
+printf 'check:\n\t@tests/check.sh\n' >Makefile
+stand_in tests/module/plan.py 'echo some/one some/other'
+# An ordinary user on Debian with two CPUs, who lacks QEMU if NO_QEMU is set.
+stand_in bin/id 'echo 1000'
+stand_in bin/nproc 'echo 2'
+stand_in bin/uname 'echo x86_64'
+stand_in tools/lab/deps.sh '[[ -z ${NO_QEMU:-} || $* != *vm* ]] || echo qemu'
+printf 'ID=debian\nVERSION_CODENAME=trixie\n' >os-release
+export LAB_OS_RELEASE=$PWD/os-release PATH=$PWD/bin:$PATH
+
+check() { tests/check.sh "$@"; }
+# steps SCRIPT: what each step does; its name is in $1.
+steps() { stand_in tests/steps.sh "echo 1..1; $1"; }
+
+steps 'echo "ok - $1"'
+accepts "named steps and parts" check unit drill:3-4
+says '^3 passed, 0 failed, 0 skipped'
+rejects "a step that does not exist" 'no step is called unti' check unit unti
+rejects "a part that does not exist" 'its parts are: 1-2 3-4' check drill:5
+steps 'echo "ok - $1"; [ "$1" != models ]'
+accepts "the quick tier, under .ci/run" bash .ci/run
+says 'left to make check-full: models'
+says '^The module was tested, '
+says '^7 passed, 0 failed, 1 skipped$'
+accepts "the host tier" check --host
+says '^The module was not tested'
+says '^2 passed'
+LAB_OS_RELEASE=/dev/null accepts "another distribution" check
+says '^The module was not tested: missing Debian'
+says '^2 passed'
+NO_QEMU=1 accepts "a user without QEMU" check
+says 'tested only in part: missing packages: qemu'
+NO_QEMU=1 rejects "the same under .ci/run" 'cases-vm: may not be skipped, .* qemu' bash .ci/run
+steps 'echo "ok - $1 # SKIP missing root"'
+rejects "a test lacks a privilege under .ci/run" 'may not be skipped, .* root' bash .ci/run
+
+steps :
+rejects "a step that says nothing" 'unit reported no test' check unit
+stand_in tests/steps.sh 'echo "ok - $1"'
+rejects "one without a plan" 'unit printed no plan' check unit
+stand_in tests/steps.sh 'echo 1..2; echo "ok - $1"'
+rejects "one that ends early" 'unit reported 1 tests, but its plan is 1..2' check unit
+steps 'echo "not ok - $1"'
+rejects "the setup fails, although it exits with 0" 'other steps have not run' check
+steps 'echo "ok - $1"; kill -KILL $$'
+rejects "a step that is killed" 'unit exited with 137' check unit
+steps 'echo "ok - $1"; [ "$1" != kernels ]'
+rejects "the kernel does not build" 'only in part: missing the results of the step kernels' check
+
+# Like an emulator, the hung program has a session of its own.
+stand_in tests/hung.sh 'trap "" TERM; exec 9>build/lock; flock 9; sleep 600; :'
+steps 'echo "ok - $1"; setsid -w tests/hung.sh now; :'
+CHECK_LIMIT=2 rejects "a step that hangs" 'time limit after .* in tests/hung.sh now$' check unit
+accepts "its processes are gone" flock -w 60 build/lock true
+
+# The kernel's build ends only after a later step, which a second lane must start meanwhile.
+steps 'for _ in {1..600}; do [ -e build/cases_vm ] || [ "$1" != kernels ] || sleep 0.1; done
+[ "$1" != kernels ] || { [ -e build/cases_vm ] && sleep 0.5; } || exit
+[[ $1 != @(kunit|drill) || -e build/kernels ]] && touch "build/$1" && echo "ok - $1"'
+accepts "only the steps that boot the kernel wait for it" check
+
+# Each part notes that it ran. build/extra says what else the step models does.
+sed -i -E '/^(programs|kernels|kunit|drill) /d' tests/runner/steps.txt
+sed -i '1i programs host setup - all' tests/runner/steps.txt
+steps 'echo "${2:-$1}" >>build/ran; [ "$1" != models ] || . build/extra; echo "ok - $1"'
+git init -q
+echo build >.gitignore
+ran() { : >build/ran; check "${@:2}" || :; diff <(grep -v programs build/ran | sort | xargs) - <<<"$1"; }
+all='models some/one some/other unit'
+echo 'exit 1' >build/extra
+accepts "the full tier with a failure" ran "$all" --full
+says '^4 passed, 1 failed'
+echo 'echo "ok - $1 # SKIP missing spin"; exit' >build/extra
+accepts "a second call runs only the failed part" ran models --full
+says '^models failed in an earlier call'
+echo 'mkdir tests/models; touch tests/models/new.pml' >build/extra
+accepts "a part that lacked a package runs again" ran models --full
+rm -r tests/models
+: >build/extra
+accepts "so does a part whose input changed while it ran" ran models --full
+says '^5 passed, 0 failed'
+accepts "a named step runs again" ran unit --full unit
+accepts "the quick tier reuses nothing" ran 'cases_vm unit'
+stand_in tests/module/cases/some/one.sh '# a comment'
+accepts "a changed file of cases repeats its own part" ran some/one --full
+RAFT_KVM=other accepts "a variable of the tests is an input" ran "$all" --full
+stand_in kmod/new.c ''
+accepts "a changed source file repeats all parts" ran "$all" --full
+tap_done

@@ -1,0 +1,111 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# inputs_test.sh - each part of the full tier has the files that it uses among its inputs, so that a
+# change invalidates its record. TAP on stdout.
+set -u
+cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/harness/lib.sh
+. tests/harness/lib.sh
+. tests/runner/parts.sh
+. tests/runner/records.sh
+TIER=full
+
+find . -path ./build -prune -o -name .git -prune -o -type f -printf '0  %P\n' >"$tmp/listing"
+mkdir "$tmp/inputs"
+while read -r step _ _ _ reads; do
+	parts=$(parts_of "$step")
+	for part in ${parts:--}; do inputs_of "$reads" "$step" "$part" <"$tmp/listing" >"$tmp/inputs/$step:${part//\//.}"; done
+done < <(grep '^[a-z]' tests/runner/steps.txt)
+
+# reads REGEX PART...: all files that match are inputs of these parts. A PART may have wildcards.
+reads() {
+	local count pattern
+	count=$(grep -cE "^0  ($1)$" "$tmp/listing")
+	for pattern in "${@:2}"; do
+		# shellcheck disable=SC2086
+		grep -cHE "^0  ($1)$" "$tmp/inputs/"$pattern >"$tmp/counts"
+		! grep -v ":$count$" "$tmp/counts" || return
+	done
+}
+
+accepts "each source file of the product and the lab is an input of every part" \
+	reads '(kmod|uapi|tools|examples)/.*\.([ch]|py|sh|html|service|rules|yml|config|patch)|Kbuild|Makefile|.*\.mk' '*'
+accepts "so are the runners and the shared test programs" \
+	reads 'tests/([^/]*\.(sh|py)|(runner|golden|library|lincheck|mutants|module/progs)/.*|module/[^/]*|(tools|drill|etcd)/.*\.c)' '*'
+accepts "a file of cases" reads tests/module/cases/cluster/basics.sh '*:cluster.basics' 'sanitizers:*' 'harness:*'
+accepts "the manual" reads 'Documentation/.*\.rst' '*:raftctl.guide' '*:systemd.recipes' '*:clients.etcd' 'old-tests:*'
+rejects "a file of cases is no input of the models" '' reads tests/module/cases/cluster/basics.sh 'models:*'
+rejects "the manual is no input of the drill" '' reads Documentation/index.rst 'drill:*'
+
+# Each file outside an area that names a path in it, and the steps that use that path through it.
+# A dash stands for a mere message, a release's own tree, or the files of case_files_of.
+cat >"$tmp/readers" <<'END'
+cases tests/module/plan.py -
+cases tests/module/run.sh -
+cases tests/module/suites/nginx-guest.sh nginx
+cases tests/released/distinct.py -
+cases tests/released/interface.sh -
+docs tests/etcd/machines.py etcd-nodes
+docs tests/etcd/operations.py etcd
+docs tests/module/suites/nginx-guest.sh nginx
+docs tests/module/suites/readme.sh readme
+docs tests/module/suites/shell.sh readme
+docs tests/module/suites/starved-irq.sh preempt-rt
+docs tests/mutants/paper.sh mutants
+docs tests/ports/run.sh ports
+docs tests/released/distinct.py old-tests
+docs tests/tools/commands.sh tools
+docs tests/tools/documents.sh tools
+docs tests/tools/licences.sh tools
+docs tests/tools/page.sh scenarios
+docs tools/bench/count.sh count
+docs tools/bench/latency.sh latency
+docs tools/dist/install.sh tools ports
+docs tools/lab/demo/shell-guest.sh -
+docs tools/lab/lib.sh -
+docs tools/sim/picture.py -
+etcd tests/module/suites/history.sh histories upgrade
+harness tests/module/suites/bench-hosts.sh bench-hosts
+released tests/module/mutants.sh module-mutants
+released tools/bench/count.sh count
+scenarios tests/mutants/paper.sh mutants
+scenarios tests/released/run.sh released
+scenarios tests/scenarios/list.sh scenarios mutants module-um
+scenarios tests/tools/page.sh scenarios
+scenarios tools/sim/mutants.sh mutants
+suites tests/etcd/history.py -
+suites tests/module/mutants.sh module-mutants
+suites tests/released/upgrade-guest.sh upgrade
+tools tests/released/distinct.py old-tests
+tools tests/released/raftctl.sh old-tests
+unit tests/unit/mutants.sh mutants
+END
+
+readers() {
+	local area pattern
+	for area in "${!AREAS[@]}"; do
+		case $area in
+		docs) pattern='Documentation(?!=)|README\.md' ;;
+		cases | suites) pattern="module/$area" ;;
+		unit) pattern='tests/(fuzz|uapi)|build/unit' ;;
+		tools) pattern='tests/tools(?!/lib\.sh)' ;;
+		*) pattern="tests/$area(?!/versions\.sh)" ;;
+		esac
+		grep -rlP "^\s*(?![#\s]).*($pattern)" tests tools --include='*.'{sh,py} --exclude-dir={cases,harness,runner} \
+			--exclude={steps.sh,style.sh,documents.py,targets.sh,mutants.py} |
+			grep -vxP "${AREAS[$area]}" | sed "s/^/$area /"
+	done | sort
+}
+accepts "no file has begun to read another area; if one has, update steps.txt and this test" \
+	diff <(cut -d' ' -f1,2 "$tmp/readers" | sort) <(readers)
+
+declared() {
+	local area steps step
+	while read -r area _ steps; do
+		for step in ${steps#-}; do
+			grep -qE "^$step .* (all|(\w+,)*$area(,\w+)*)$" tests/runner/steps.txt || { echo "$step reads $area"; return 1; }
+		done
+	done <"$tmp/readers"
+}
+accepts "their steps name those areas" declared
+tap_done
