@@ -137,6 +137,10 @@ void ctl_guess_try(struct ctl_guess *guess, const char *candidate);
 int ctl_getopt(int argc, char **argv, const char *brief, const struct option *options);
 
 /* systemd.c */
+#define CTL_SYSTEMCTL_ARGS	256	/* including the final NULL */
+#define CTL_SYSTEMCTL_TEXT	16384
+char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT]);
+char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT]);
 bool ctl_systemd_runs(void);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
 bool ctl_unit_is_enabled(const char *name);

@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * systemd.c - runs systemctl on the units of a group.
+ * systemd.c - runs systemctl on the units of a group, always with a time limit.
  */
 #include "common.h"
 
-#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define QUERY_S		10
+#define ADOPT_S		30	/* The unit finds the node running, and only syncs two small files. */
+#define JOB_S		100	/* Longer than systemd's default timeout of 90 s. */
+#define ENDLESS_STOP_S	3600
+#define NOTICE_S	15
+#define POLL_US		5000
 
 /* raft-lead@.service creates this file when an operator stops the keeper, but not its group. */
 #define MAINTENANCE	"/run/raft/%s.maintenance"
@@ -26,30 +36,109 @@ bool ctl_systemd_runs(void)
 	       own.st_ino == init.st_ino;
 }
 
-/* @option may be NULL. */
-static bool systemctl(const char *verb, const char *prefix, const char *name, const char *option)
+static bool systemctl_wait(pid_t pid, const char *const args[], unsigned int limit_s)
 {
-	char unit[NAME_MAX];
-	char *argv[6] = { "systemctl", "--quiet", (char *)verb, unit, (char *)option, NULL };
+	uint64_t since = raft_clock_ns(), waited_s;
+	bool told = false;
 	int status = -1;
-	pid_t pid;
 
-	snprintf(unit, sizeof(unit), "%s@%s.service", prefix, name);
-	if (!posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ))
-		while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-			;
+	while (!waitpid(pid, &status, WNOHANG)) {
+		waited_s = (raft_clock_ns() - since) / RAFT_NS_PER_S;
+		if (waited_s >= limit_s) {
+			kill(pid, SIGKILL);
+			waitpid(pid, NULL, 0);
+			ctl_warn("gave up on systemctl %s after %u s, but systemd may still do it: see systemctl list-jobs",
+				 args[0], limit_s);
+			return false;
+		}
+		if (waited_s >= NOTICE_S && !told) {
+			ctl_warn("waiting up to %u s for systemctl %s %s", limit_s, args[0], args[1]);
+			told = true;
+		}
+		usleep(waited_s ? 20 * POLL_US : POLL_US);
+	}
 	return !status;
+}
+
+/* @args ends with NULL.  Unless @out is negative, it gets the output, and errors are discarded. */
+static bool systemctl(const char *const args[], unsigned int limit_s, int out)
+{
+	char *argv[CTL_SYSTEMCTL_ARGS + 2] = { "systemctl", "--quiet" };
+	posix_spawn_file_actions_t actions;
+	pid_t pid;
+	int err;
+
+	for (int i = 0; args[i]; i++)
+		argv[i + 2] = (char *)args[i];
+	posix_spawn_file_actions_init(&actions);
+	if (out >= 0) {
+		posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
+		posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+	}
+	err = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
+	return !err && systemctl_wait(pid, args, limit_s);
+}
+
+/* Run a systemctl command that waits for no job.  Returns its output in @text: "" after a failure. */
+char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT])
+{
+	int fd = memfd_create("systemctl", MFD_CLOEXEC);
+	ssize_t len = 0;
+
+	if (fd >= 0) {
+		if (systemctl(args, QUERY_S, fd))
+			len = pread(fd, text, CTL_SYSTEMCTL_TEXT - 1, 0);
+		close(fd);
+	}
+	text[len > 0 ? len : 0] = '\0';
+	return text;
+}
+
+static const char *unit_name(const char *prefix, const char *name, char unit[NAME_MAX])
+{
+	snprintf(unit, NAME_MAX, "%s@%s.service", prefix, name);
+	return unit;
+}
+
+static char *unit_show(const char *unit, const char *properties, char text[CTL_SYSTEMCTL_TEXT])
+{
+	const char *args[] = { "show", unit, "--value", "--property", properties, NULL };
+
+	return ctl_systemctl_output(args, text);
+}
+
+/* An operator may give a slow service more time to stop.  systemd prints it as "1h 2min 30s". */
+static unsigned int stop_timeout_s(const char *unit)
+{
+	char text[CTL_SYSTEMCTL_TEXT], *rest = unit_show(unit, "TimeoutStopUSec", text), *word;
+	unsigned int seconds = 0, n;
+
+	while ((word = strsep(&rest, " \n")) && *word) {
+		n = strtoul(word, &word, 10);
+		if (!strcmp(word, "h"))
+			seconds += n * 3600;
+		else if (!strcmp(word, "min"))
+			seconds += n * 60;
+		else if (!strcmp(word, "s"))
+			seconds += n;
+		else if (!strchr(word, 's'))
+			return ENDLESS_STOP_S;
+	}
+	return seconds;
 }
 
 /* Run "systemctl @verb PREFIX@NAME".  Returns false without systemd, or after a warning. */
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
 {
+	char unit[NAME_MAX];
+	const char *args[] = { verb, unit_name(prefix, name, unit), NULL };
+
 	if (!ctl_systemd_runs())
 		return false;
-	if (systemctl(verb, prefix, name, NULL))
+	if (systemctl(args, JOB_S + (strcmp(verb, "stop") ? 0 : stop_timeout_s(unit)), -1))
 		return true;
-	ctl_warn("%s: systemctl %s %s@%s.service failed: run it again after fixing the cause", name,
-		 verb, prefix, name);
+	ctl_warn("%s: systemctl %s %s failed: run it again after fixing the cause", name, verb, unit);
 	return false;
 }
 
@@ -66,28 +155,80 @@ bool ctl_unit_is_enabled(const char *name)
 	return true;
 }
 
+/* Return the units that a start of raft@NAME pulls in.  Each name is followed by a space. */
+char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
+{
+	char unit[NAME_MAX], *to = text;
+
+	unit_show(unit_name("raft", name, unit), "Requires,Wants", text);
+	/* systemctl quotes a name that has a backslash. */
+	for (const char *from = text; *from; from++) {
+		if (from[0] == '\\' && from[1] == '\\')
+			from++;
+		if (*from != '"')
+			*to++ = *from == '\n' ? ' ' : *from;
+	}
+	*to = '\0';
+	return text;
+}
+
+/* Queue the units that start with the group, such as its keeper.  A mount might hide the log. */
+static void dependencies_start(const char *name)
+{
+	const char *args[CTL_SYSTEMCTL_ARGS] = { "start", "--no-block", "--" }, *unit;
+	char text[CTL_SYSTEMCTL_TEXT], output[CTL_SYSTEMCTL_TEXT];
+	char *rest = ctl_unit_dependencies(name, text);
+	int n = 3;
+
+	while ((unit = strsep(&rest, " ")) && n < CTL_SYSTEMCTL_ARGS - 1)
+		if (strchr(unit, '.') && strcmp(strrchr(unit, '.'), ".mount") &&
+		    strcmp(unit, "sysinit.target"))	/* It wants all mounts of /etc/fstab. */
+			args[n++] = unit;
+	if (n > 3)
+		ctl_systemctl_output(args, output);
+}
+
+/* Is this process one of the commands of @unit? */
+static bool runs_in(const char *unit)
+{
+	FILE *in = fopen("/proc/self/cgroup", "re");
+	char line[PATH_MAX], *at;
+	bool found = false;
+
+	if (!in)
+		return false;
+	while (!found && fgets(line, sizeof(line), in)) {
+		at = strstr(line, unit);
+		found = at && at > line && at[-1] == '/';
+	}
+	fclose(in);
+	return found;
+}
+
 /*
- * Make the unit of a running node active, or a shutdown would not stop the node.  Each start also
- * starts the units that the group wants, such as its keeper, so an active unit is left alone.
- * This waits for the job, because a queued one could revive the node after raftctl down.
+ * Make the unit of a running node active, or a shutdown would not stop the node.  The job ignores
+ * the unit's dependencies, because they may be waiting for the caller.  This waits for the job,
+ * because a queued one could revive the node after raftctl down.
  */
 void ctl_unit_start(const char *name)
 {
-	char marker[PATH_MAX];
-	const char *option;
+	char unit[NAME_MAX], marker[PATH_MAX];
+	const char *is_active[] = { "is-active", unit_name("raft", name, unit), NULL };
+	const char *start[] = { "start", unit, "--job-mode=ignore-dependencies", NULL };
 
-	if (!ctl_systemd_runs() || systemctl("is-active", "raft", name, NULL))
+	if (!ctl_systemd_runs() || runs_in(unit) || systemctl(is_active, QUERY_S, -1))
 		return;
 	snprintf(marker, sizeof(marker), MAINTENANCE, name);
-	option = access(marker, F_OK) ? NULL : "--job-mode=ignore-requirements";
-	if (!systemctl("start", "raft", name, option))
-		ctl_warn("%s: the node runs, but systemctl start raft@%s.service failed: run it again after fixing the cause",
-			 name, name);
+	if (!systemctl(start, ADOPT_S, -1))
+		ctl_warn("%s: the node runs, but systemctl start %s failed: run it again after fixing the cause",
+			 name, unit);
+	else if (access(marker, F_OK))
+		dependencies_start(name);
 }
 
-/* The same for a start by hand.  In a service, the unit's job might be waiting for the caller. */
+/* The same, but only if the unit is enabled. */
 void ctl_unit_adopt(const char *name)
 {
-	if (!getenv("INVOCATION_ID") && ctl_unit_is_enabled(name))
+	if (ctl_unit_is_enabled(name))
 		ctl_unit_start(name);
 }
