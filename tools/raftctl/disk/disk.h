@@ -70,6 +70,11 @@ void storage_remove(const struct node_storage *storage);
 void storage_remove_unused(const struct node_storage *s);
 bool storage_has_snapshot(const struct node_storage *s);
 
+/* mounts.c */
+
+/* Refuse a new @log or snapshot that the group's unit would mount over.  Returns an exit code. */
+int mounts_check(const struct raft_conf *conf, const char *log);
+
 /* members.c */
 int stored_members_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data);
 void stored_members_snapshot(struct raft_membership *last, const char *path, u64 log_id);

@@ -135,6 +135,8 @@ static int log_open(const struct raft_conf *conf, const char *path,
 {
 	int ret;
 
+	if (opt->named && ctl_unit_is_enabled(conf->name) && mounts_check(conf, path))
+		return CTL_FAILED;
 	if ((opt->boot || !opt->log) && last_log_check(conf, path, ctl_up_log_use(opt)))
 		return CTL_FAILED;
 	ret = raft_logfile_open(log, path, opt->no_create ? 0 : conf->log_size);

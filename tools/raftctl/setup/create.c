@@ -152,7 +152,7 @@ static int name_claim(struct creation *c)
 		return CTL_FAILED;
 	}
 	return (c->opt->inherited ? CTL_OK : ctl_recovery_check(name)) ?:
-	       storage_check(name, &c->storage) ?:
+	       mounts_check(&c->conf, c->storage.path[0]) ?: storage_check(name, &c->storage) ?:
 	       c->opt->force ? CTL_OK : setup_vacancy_check(&c->conf, c->self.port, NULL);
 }
 

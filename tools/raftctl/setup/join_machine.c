@@ -220,6 +220,9 @@ static int node_join(struct join *j, struct join_node *n)
 
 	if (!plan->managed && has_other_address(j, n))
 		return address_check(j, n);
+	if (plan->managed && plan->start == START_ANY_LOG &&
+	    mounts_check(&n->conf, n->storage.path[0]))
+		return CTL_FAILED;
 	code = group_consult(j, n);
 	if (code)
 		return code;

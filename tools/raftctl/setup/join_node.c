@@ -134,8 +134,8 @@ static int node_plan(struct join *j, struct join_node *n, char **text)
 	contents.log_size = log_size_choose(j);
 	setup_path(j->conf.name, ".conf", n->path);
 	return setup_conf_build(&contents, n->path, &n->conf, text) ?:
-	       storage_find(&n->conf, &n->storage) ?: storage_check(n->conf.name, &n->storage) ?:
-	       join_node_size_check(j, n);
+	       storage_find(&n->conf, &n->storage) ?: mounts_check(&n->conf, n->storage.path[0]) ?:
+	       storage_check(n->conf.name, &n->storage) ?: join_node_size_check(j, n);
 }
 
 /* Write the key file if it is missing. */

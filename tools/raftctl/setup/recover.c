@@ -218,6 +218,8 @@ static int write_beside(struct recovery *r, struct raft_conf *conf, const struct
 	struct raft_logfile log;
 	int code, error;
 
+	if (ctl_unit_is_enabled(conf->name) && mounts_check(conf, files.log))
+		return CTL_FAILED;
 	error = raft_logfile_open(&log, files.log, r->opt.log_size ?: size);
 	if (error)
 		return ctl_fail(RAFT_OP_LOG, error, NULL, files.log);

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * mounts.c - keeps a node's new files out of a mount point whose file system is not mounted.
+ *
+ * The group's unit would mount it later, and hide them.  raftctl does not mount it: the operator
+ * may be repairing the disk, and another group may be running in the bare mount point.
+ */
+#include "disk.h"
+
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct mount_unit {
+	const char *id;
+	const char *where;
+	const char *file;
+	const char *load_state;
+	const char *active_state;
+};
+
+/* Ask systemd for the mount units of all folders above @path. */
+static char *mounts_show(const char *path, char text[CTL_SYSTEMCTL_TEXT])
+{
+	const char *args[CTL_SYSTEMCTL_ARGS] = {
+		"show", "--property=Id,Where,FragmentPath,LoadState,ActiveState",
+	};
+	char copy[PATH_MAX], real[PATH_MAX], *folder = dirname(strcpy(copy, path));
+	int n = 2;
+
+	if (realpath(folder, real))
+		folder = real;
+	for (; *folder == '/' && folder[1] && n < CTL_SYSTEMCTL_ARGS - 1; folder = dirname(folder))
+		args[n++] = strdup(folder);
+	ctl_systemctl_output(args, text);
+	while (n > 2)
+		free((char *)args[--n]);
+	return text;
+}
+
+/* Parse the properties of one unit, which end with an empty line. */
+static struct mount_unit mount_parse(char **rest)
+{
+	struct mount_unit m = { "", "", "", "", "" };
+	char *key, *value;
+
+	while ((value = strsep(rest, "\n")) && strchr(value, '=')) {
+		key = strsep(&value, "=");
+		if (!strcmp(key, "Id"))
+			m.id = value;
+		else if (!strcmp(key, "Where"))
+			m.where = value;
+		else if (!strcmp(key, "FragmentPath"))
+			m.file = value;
+		else if (!strcmp(key, "LoadState"))
+			m.load_state = value;
+		else if (!strcmp(key, "ActiveState"))
+			m.active_state = value;
+	}
+	return m;
+}
+
+/* A mount that was made by hand has no file, and a masked one is not loaded. */
+static bool mount_is_missing(const struct mount_unit *m)
+{
+	return *m->file && !strcmp(m->load_state, "loaded") && strcmp(m->active_state, "active") &&
+	       strcmp(m->active_state, "reloading");
+}
+
+static bool unit_mounts(const char *name, const struct mount_unit *m)
+{
+	char text[CTL_SYSTEMCTL_TEXT], *rest = ctl_unit_dependencies(name, text);
+
+	while (rest)
+		if (!strcmp(strsep(&rest, " "), m->id))
+			return true;
+	return false;
+}
+
+static int path_check(const char *name, const char *path)
+{
+	/* This comes first, because it triggers an automount. */
+	bool is_new = access(path, F_OK);
+	char text[CTL_SYSTEMCTL_TEXT], *rest;
+	struct mount_unit m;
+
+	if (raft_logfile_names_device(path))
+		return CTL_OK;
+	for (rest = mounts_show(path, text); rest;) {
+		m = mount_parse(&rest);
+		if (!mount_is_missing(&m))
+			continue;
+		if (is_new && unit_mounts(name, &m)) {
+			ctl_warn("%s: %s is not mounted, and raft@%s would mount it over %s.  Run systemctl start '%s', and repeat the command",
+				 name, m.where, name, path, m.id);
+			return CTL_FAILED;
+		}
+		ctl_warn("%s: warning: %s is not mounted, and %s would hide %s", name, m.where, m.id,
+			 path);
+	}
+	return CTL_OK;
+}
+
+int mounts_check(const struct raft_conf *conf, const char *log)
+{
+	char snapshot[PATH_MAX];
+
+	if (!ctl_systemd_runs())
+		return CTL_OK;
+	if (path_check(conf->name, log))
+		return CTL_FAILED;
+	if (!*conf->snapshots || raft_conf_snapshots(conf, conf->node, log, 0, snapshot, PATH_MAX))
+		return CTL_OK;
+	return path_check(conf->name, snapshot);
+}
