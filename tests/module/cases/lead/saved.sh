@@ -81,7 +81,6 @@ under_systemd() {
 	on_machine 1 "mount -n -t tmpfs -o X-mount.mkdir none /run/systemd; mkdir /run/systemd/system
 		mount -n -t tmpfs none /proc/1; PATH=$TMP/bin:\$PATH; $1"
 }
-reload_unit() { on_machine 1 "$(sed -n '/^ExecReload=.*options/{s/^[^=]*=//; s/%i/g/g; s/\$\$/$/g; p}' "$TOP/tools/dist/systemd/raft-lead@.service")"; }
 service_metric() { on_machine 1 'raftctl metrics' | sed -n 's/^raft_service_running.* //p'; }
 
 t_lead_edited() {
@@ -92,9 +91,7 @@ t_lead_edited() {
 	first=$(<"$TMP/pid")
 	under_systemd "$enable"
 	is "$(<"$TMP/pid")" "$first" "the keeper after a repeated command"
-	reload_unit
 	echo 'address = 10.77.0.101/24%eth0' >>"$TMP/node1/etc/g.lead"
-	refused 1 'has changed: systemctl restart' reload_unit
 	refused 0 'has changed' lead_on 1 --show
 	shown=$(<"$TMP/out")
 	under_systemd "$shown"

@@ -60,6 +60,15 @@ t_unit_keeper() {
 }
 t "up brings back a keeper that stopped with its group, but none in maintenance" t_unit_keeper 1
 
+t_unit_keeper_reload() {
+	demo 1
+	at 1 'raftctl lead demo --enable --post-up true; systemctl reload raft-lead@demo'
+	echo 'address = 10.77.0.101/24%eth0' >>"$TMP/node1/etc/demo.lead"
+	refused 1 failed systemd_on 1 'systemctl reload raft-lead@demo'
+	journal 1 | grep '^/etc/raft/demo.lead has changed: systemctl restart raft-lead@demo'
+}
+t "a reload of the keeper fails once its options were edited" t_unit_keeper_reload 1
+
 t_unit_no_module() {
 	demo 1
 	at 1 'raftctl lead demo --enable -- /bin/sleep infinity'
