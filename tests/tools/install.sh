@@ -18,6 +18,11 @@ for program in $(sed -nE 's/^Exec[A-Za-z]+=(\/[^ ]+).*/\1/p' "$units"/raft*.serv
 	run test -x "$stage$program"
 	is "$rc" 0 "the units call $program, and it is there"
 done
+echo 'int sodium_init(void) { return -1; }' | cc -shared -fPIC -xc - -o "$tmp/broken.so"
+for program in raftctl raftdump; do
+	run env LD_PRELOAD="$tmp/broken.so" "$stage/usr/bin/$program" --help
+	has "libsodium cannot start" "$tmp/err" "$program initializes libsodium"
+done
 # A condition that does not hold is no error to systemctl start.
 run "$top/build/raftctl" up --boot -- no-such-group
 is "$rc $(grep ^Condition "$units/raft@.service")" "2 " "systemctl start of a group without a file fails"

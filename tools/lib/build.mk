@@ -20,7 +20,7 @@ $(call objects,$1,$(VERSIONED_SRC)): FILE_FLAGS := -DRAFT_VERSION='"$(VERSION)"'
 endef
 
 define program_rules
-$(B)/$1: $(call objects,$2,$3)
+$(B)/$1: $(call objects,$2,$3 $(if $(filter -lsodium,$4),tools/lib/sodium_init.c))
 	@mkdir -p $$(@D)
 	$$(COMPILER_$2) $$(CFLAGS) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $4
 endef

@@ -82,8 +82,6 @@ void password_read(const char *path)
 		wrong = "it is open to all users: chmod 600 it";
 	if (wrong)
 		errx(2, "--password-file %s: %s", path, wrong);
-	if (sodium_init() < 0)
-		errx(1, "libsodium cannot start");
 	token_make(&user, token);
 	sodium_memzero(text, sizeof(text));
 }
