@@ -11,8 +11,6 @@
 #include <unistd.h>
 
 #define CHUNK		(256u << 10)
-#define CLAIM_TRIES	500
-#define CLAIM_US	10000
 
 bool device_is_at(const char *path)
 {
@@ -77,9 +75,7 @@ void device_discard(const char *path, u64 group_id, u32 node)
 	if (!device_is_at(path) ||
 	    (!ctl_identity_at(path, group_id, node) && !ctl_identity_at(path, group_id, 0)))
 		return;
-	/* The kernel may release the device a moment after the stop. */
-	for (int i = 0; (err = raft_logfile_open(&log, path, 0)) == -EBUSY && i < CLAIM_TRIES; i++)
-		usleep(CLAIM_US);
+	err = raft_logfile_open(&log, path, 0);
 	if (!err) {
 		err = log_erase(&log, group_id);
 		close(log.fd);

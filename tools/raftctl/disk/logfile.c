@@ -9,6 +9,7 @@
  *
  * The lock is flock(2): it belongs to the open file, which the kernel keeps, so
  * it lasts as long as the group runs and not only as long as this program.
+ * udev takes the same lock while it probes a whole disk, which it does after each close.
  */
 #include "disk.h"
 
@@ -31,6 +32,9 @@
 #define CHUNK		(1u << 20)
 #define ALIGN		4096u
 #define ZFS_MAGIC	0x2fc12fc1
+#define RETRY_MS	20
+#define RELEASE_MS	5000
+#define UDEV_MS		30000
 
 /**
  * raft_logfile_dir_sync() - make a new file survive a crash
@@ -69,12 +73,20 @@ int raft_logfile_dir_make(const char *path)
 	return raft_logfile_dir_sync(dir);
 }
 
-/* A block device is claimed by O_EXCL, as by mount(8): mkfs(8) asks for that only. */
-static int there_open(struct raft_logfile *log, const char *path)
+/*
+ * O_EXCL claims a block device, as mount(8) and mkfs(8) do.  The claim of a stopped node, or of a
+ * program that udev runs, may last a moment longer.
+ */
+static int there_open(struct raft_logfile *log, const char *path, int mode)
 {
-	log->fd = open(path, O_RDWR | O_CLOEXEC | O_NOCTTY | O_NONBLOCK |
-		       O_EXCL);
-	return log->fd < 0 ? -errno : 0;
+	for (int ms = 0; ; ms += RETRY_MS) {
+		log->fd = open(path, mode | O_CLOEXEC | O_NOCTTY | O_NONBLOCK | O_EXCL);
+		if (log->fd >= 0)
+			return 0;
+		if (errno != EBUSY || ms >= RELEASE_MS)
+			return -errno;
+		usleep(RETRY_MS * 1000);
+	}
 }
 
 /* A file in the place of a device would be in memory, and gone at the next boot. */
@@ -86,7 +98,7 @@ bool raft_logfile_names_device(const char *path)
 
 static int file_open(struct raft_logfile *log, const char *path, bool make)
 {
-	int ret = there_open(log, path);
+	int ret = there_open(log, path, O_RDWR);
 
 	if (ret != -ENOENT || !make)
 		return ret;
@@ -103,7 +115,7 @@ static int file_open(struct raft_logfile *log, const char *path, bool make)
 	if (errno != EEXIST)
 		return -errno;
 	/* Another program has just made it, or this is a link to nothing. */
-	ret = there_open(log, path);
+	ret = there_open(log, path, O_RDWR);
 	return ret == -ENOENT ? -ENOLINK : ret;
 }
 
@@ -178,17 +190,33 @@ bool raft_logfile_is_slot(int fd)
 	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type == F_RDLCK && lock.l_pid == -1;
 }
 
+/* No node runs on a device that O_EXCL has claimed, so its lock is most likely udev's. */
+static int lock_take(int fd, bool is_device)
+{
+	for (int ms = 0; flock(fd, LOCK_EX | LOCK_NB); ms += RETRY_MS) {
+		if (errno != EWOULDBLOCK)
+			return -errno;
+		if (!is_device || ms >= UDEV_MS)
+			return -EBUSY;
+		usleep(RETRY_MS * 1000);
+	}
+	return 0;
+}
+
 /* Is it something that can hold a log, and nobody else's?  And its size. */
 static int claim(struct raft_logfile *log, struct stat *st)
 {
+	int ret;
+
 	if (fstat(log->fd, st))
 		return -errno;
 	if (!S_ISREG(st->st_mode) && !S_ISBLK(st->st_mode))
 		return -ENXIO;
 	if (fcntl(log->fd, F_SETFL, 0))
 		return -errno;
-	if (flock(log->fd, LOCK_EX | LOCK_NB))
-		return errno == EWOULDBLOCK ? -EBUSY : -errno;
+	ret = lock_take(log->fd, S_ISBLK(st->st_mode));
+	if (ret)
+		return ret;
 	/* Only now: another raftctl may have been filling it, or has removed it. */
 	if (fstat(log->fd, st))
 		return -errno;
@@ -343,9 +371,9 @@ int raft_logfile_read(struct raft_logfile *log, const char *path)
 	int ret;
 
 	memset(log, 0, sizeof(*log));
-	log->fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	if (log->fd < 0)
-		return -errno;
+	ret = there_open(log, path, O_RDONLY);
+	if (ret)
+		return ret;
 	ret = claim(log, &st);
 	if (ret) {
 		close(log->fd);
