@@ -37,6 +37,19 @@ bool ctl_identity_at(const char *path, uint64_t group, uint32_t node)
 	return found;
 }
 
+/* Return the block size of the log at @path, or 0 if it cannot be read. */
+uint32_t ctl_identity_block(const char *path)
+{
+	int err, fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	struct raft_disk_super_le super;
+
+	if (fd < 0)
+		return 0;
+	err = raft_pread(fd, 0, &super, sizeof(super));
+	close(fd);
+	return err ? 0 : le32_to_cpu(super.block);
+}
+
 /* The hard state is read before the first entry. */
 static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {

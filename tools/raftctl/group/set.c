@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define RETENTION	(RAFT_SET_RETAIN_ENTRIES | RAFT_SET_RETAIN_BYTES)
+
 /* A setting, or what there is instead. */
 static int word_check(const char *word)
 {
@@ -120,9 +122,25 @@ static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 	if (ret)
 		return ctl_fail(RAFT_OP_SET, ret, group, NULL);
 	ctl_changed();
-	if (mask & (RAFT_SET_RETAIN_ENTRIES | RAFT_SET_RETAIN_BYTES))
+	if (mask & RETENTION)
 		retention_tell(fd, group);
 	return CTL_OK;
+}
+
+/*
+ * Warn that a restart ends the new retention limit.  For a group outside /etc/raft, the saved limit
+ * is unknown and may be the same, so only a terminal gets the warning.
+ */
+static void lapse_warn(const struct raft_conf *now, const struct raft_ioc_status *st)
+{
+	struct raft_conf saved;
+	char path[PATH_MAX];
+	bool known = !raft_conf_path(st->name, path, sizeof(path)) && !access(path, R_OK) &&
+		     !raft_conf_load(&saved, path, 0, stderr) && saved.group_id == st->group_id;
+
+	if (known ? !!(raft_conf_differ(now, &saved) & RETENTION) : isatty(STDERR_FILENO))
+		ctl_warn("%s: warning: this retention limit lasts only until the node restarts: to keep it, put it into %s",
+			 st->name, known ? path : "the group's configuration");
 }
 
 static int ctl_set(int argc, char **argv)
@@ -159,6 +177,8 @@ static int ctl_set(int argc, char **argv)
 	if (!code)
 		code = settings_set(fd, group, &conf, conf.set & raft_conf_known(snap.features),
 				    NULL);
+	if (!code && conf.set & RETENTION)
+		lapse_warn(&conf, &snap.st);
 	close(fd);
 	return code;
 }

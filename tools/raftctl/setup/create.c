@@ -19,6 +19,7 @@
 
 #define COMMIT_TIMEOUT_MS	120000
 #define TEXT_MAX		16384
+#define RETAIN_MAX		(1ull << 49)	/* half of the largest log */
 
 struct creation {
 	const struct create_options *opt;
@@ -233,6 +234,21 @@ static int group_begin(const struct creation *c)
 	return code;
 }
 
+/* A small command that is written by itself takes one block of the log. */
+static void capacity_tell(const struct creation *c)
+{
+	uint32_t block = ctl_identity_block(c->storage.path[0]);
+	struct ctl_snapshot snap;
+	uint64_t commands, scale = 1;
+
+	if (!block || ctl_look(c->conf.name, &snap))
+		return;
+	for (commands = snap.st.log_room / block; commands >= 100; commands /= 10)
+		scale *= 10;
+	ctl_warn("%s: about %ju small commands fit; without a state machine, use create --retain SIZE",
+		 c->conf.name, (uintmax_t)(commands * scale));
+}
+
 static void instructions_print(const struct creation *c, bool enabled)
 {
 	const char *name = c->conf.name;
@@ -277,6 +293,8 @@ static int group_create(struct creation *c)
 	if (code)
 		return code;
 	ctl_changed();
+	if (!c->opt->fill && !c->opt->retain_bytes)
+		capacity_tell(c);
 	instructions_print(c, enabled);
 	/* If the token was not delivered, repeating the command prints it again. */
 	if (ctl_written())
@@ -312,29 +330,52 @@ int create_group(const struct create_options *opt)
 	return code;
 }
 
-/* The options of create and restore. */
-int create_options_parse(int argc, char **argv, struct create_options *opt)
+/* Set the retention limit, and a log size at which the limit decides how much is kept. */
+static int retain_parse(const char *text, struct create_options *opt)
+{
+	uint64_t bytes, ample;
+
+	if (raft_size_parse(text, &bytes) || !bytes || bytes > RETAIN_MAX)
+		return ctl_usage("--retain is \"%s\", expected a size such as 16M", text);
+	if (opt->log_size && bytes > opt->log_size / 4 * 3)
+		return ctl_usage("--retain %s exceeds three quarters of the log: raise or omit --log-size",
+				 text);
+	if (bytes < RAFT_LOG_MIN && !text[strspn(text, "0123456789")])
+		ctl_warn("warning: --retain %s counts bytes, not commands", text);
+	opt->retain_bytes = bytes;
+	ample = raft_disk_round_up(2 * bytes, 1 << 20);
+	if (!opt->log_size && ample > RAFT_CONF_LOG_SIZE)
+		opt->log_size = ample;
+	return CTL_OK;
+}
+
+/* The options of create and restore.  A restored group has the retention limits of its backup. */
+int create_options_parse(int argc, char **argv, bool restores, struct create_options *opt)
 {
 	static const struct option options[] = {
+		{ "retain", required_argument, NULL, 'r' },
 		{ "address", required_argument, NULL, 'a' },
 		{ "log-size", required_argument, NULL, 's' },
 		{ "module", required_argument, NULL, 'm' },
 		{ "force", no_argument, NULL, 'f' },
 		{ }
 	};
+	const char *retain = NULL;
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "", restores ? options + 1 : options)) != -1) {
 		if (c == 'a')
 			opt->address = optarg;
 		else if (c == 'm')
 			opt->module = optarg;
+		else if (c == 'r')
+			retain = optarg;
 		else if (c == 'f')
 			opt->force = true;
 		else if (c != 's' || log_size_parse(optarg, &opt->log_size))
 			return CTL_USAGE;
 	}
-	return CTL_OK;
+	return retain ? retain_parse(retain, opt) : CTL_OK;
 }
 
 /* raftctl create NAME [OPTION...] */
@@ -342,7 +383,7 @@ static int ctl_create(int argc, char **argv)
 {
 	struct create_options opt = { };
 
-	if (create_options_parse(argc, argv, &opt))
+	if (create_options_parse(argc, argv, false, &opt))
 		return CTL_USAGE;
 	if (optind + 1 != argc)
 		return ctl_usage("create: expected one NAME");
@@ -358,7 +399,9 @@ const struct ctl_command ctl_create_command = {
 	.options =
 		"--address ADDRESS[:PORT]\n"
 		"                    default: that of the default route, port 7000\n"
-		"--log-size SIZE     default: 64M\n"
+		"--retain SIZE       keep this much of the log, and drop older commands;\n"
+		"                    only for a group without a state machine\n"
+		"--log-size SIZE     default: 64M, or twice --retain if that is more\n"
 		CREATE_FORCE_OPTION
 		"--module FILE       raft.ko, if modprobe does not find it\n",
 };

@@ -91,7 +91,7 @@ static int ctl_restore(int argc, char **argv)
 {
 	struct create_options opt = { };
 
-	if (create_options_parse(argc, argv, &opt))
+	if (create_options_parse(argc, argv, true, &opt))
 		return CTL_USAGE;
 	if (argc - optind != 2)
 		return ctl_usage("restore: expected NAME and FILE");

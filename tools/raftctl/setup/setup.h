@@ -163,7 +163,7 @@ struct create_options {
  * how to join it.  Never overwrites another group's data.  Returns an exit code.
  */
 int create_group(const struct create_options *opt);
-int create_options_parse(int argc, char **argv, struct create_options *opt);
+int create_options_parse(int argc, char **argv, bool restores, struct create_options *opt);
 bool create_abandon(const char *name);
 
 /* No part of checkconf creates, changes or locks a file. */
