@@ -141,7 +141,9 @@ int join_wait_leader(const struct join *j);
  * @storage: its log and snapshots
  * @place: the note of its last start before this run, if any
  * @new_keys: path of the key file if this run has created it, or empty
+ * @new_notes: the same for the two copies of the note of a start
  * @enabled: its unit is enabled
+ * @was_enabled: ... and was so before this run
  * @reclaimed: the group already had this member, which has lost its disk
  */
 struct join_node {
@@ -151,13 +153,17 @@ struct join_node {
 	struct node_storage storage;
 	struct ctl_place place;
 	char new_keys[PATH_MAX];
+	char new_notes[2][PATH_MAX];
 	bool enabled;
+	bool was_enabled;
 	bool reclaimed;
 };
 
 /* join_node.c */
 int join_node_size_check(const struct join *j, const struct join_node *n);
 int join_node_keys(const struct join *j, struct join_node *n);
+void join_node_enable(struct join_node *n);
+void join_node_enable_undo(const struct join_node *n);
 bool join_node_stop(const struct join_node *n);
 bool join_node_discard(const struct join_node *n);
 int join_node_report(const struct join *j, const struct join_node *n, int code);

@@ -164,8 +164,28 @@ static bool is_outdated(const struct join *j, const struct join_node *n)
 	       (holder && holder->id != j->args.replace);
 }
 
+/* Remember the notes of the last start, because this command's start will write new ones. */
+static void notes_remember(struct join_node *n)
+{
+	ctl_place_read_own(&n->conf, &n->place);
+	ctl_state_path(n->conf.name, ".place", n->new_notes[0]);
+	setup_path(n->conf.name, ".place", n->new_notes[1]);
+	for (size_t i = 0; i < ARRAY_SIZE(n->new_notes); i++)
+		if (!access(n->new_notes[i], F_OK))
+			*n->new_notes[i] = '\0';
+}
+
+static void new_notes_remove(const struct join_node *n)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(n->new_notes); i++)
+		if (*n->new_notes[i])
+			unlink(n->new_notes[i]);
+}
+
 static int start_over(struct join *j, const struct join_node *n)
 {
+	join_node_enable_undo(n);
+	new_notes_remove(n);
 	if (!storage_has_snapshot(&n->storage))
 		join_node_discard(n);
 	if (!j->args.address && !raft_addr_is_local(&j->listen))
@@ -180,7 +200,7 @@ static int node_start(struct join *j, struct join_node *n)
 	bool needs_list = replaces(j) || (!plan->has_entries && j->args.role == RAFT_JOIN_WITNESS);
 	int code = join_node_keys(j, n);
 
-	ctl_place_read_own(&n->conf, &n->place);
+	notes_remember(n);
 	j->args.up.boot = plan->start == START_LAST_LOG && j->args.up.named && !j->args.up.log;
 	if (!code && plan->start != START_NOTHING)
 		code = ctl_up_conf(&n->conf, &j->args.up);
@@ -200,6 +220,7 @@ static void start_undo(const struct join *j, const struct join_node *n)
 
 	if (j->plan->undo != UNDO_NOTHING)
 		join_node_stop(n);
+	join_node_enable_undo(n);
 	if (j->plan->undo == UNDO_DISCARD && !storage_has_snapshot(&n->storage) &&
 	    ctl_identity_is_empty(log, n->conf.group_id, n->conf.node)) {
 		bool unadmitted = ctl_identity_is_unadmitted(log, n->conf.group_id, n->conf.node);
@@ -208,6 +229,10 @@ static void start_undo(const struct join *j, const struct join_node *n)
 		if (join_node_discard(n) && unadmitted && *n->place.log)
 			ctl_place_store(n->conf.name, &n->place);
 	}
+	/* A new log that has to stay keeps its note. */
+	if (j->plan->undo == UNDO_STOP ||
+	    (j->plan->undo == UNDO_DISCARD && !ctl_identity_at(log, n->conf.group_id, n->conf.node)))
+		new_notes_remove(n);
 	if (*n->new_keys)
 		unlink(n->new_keys);
 }
@@ -242,7 +267,8 @@ static int node_join(struct join *j, struct join_node *n)
 	listed = join_member(&j->group, n->self.id);
 	if (plan->managed && listed && !j->args.role)
 		j->args.role = join_role_of(listed);
-	n->enabled = plan->managed && setup_unit("enable", n->conf.name);
+	if (plan->managed)
+		join_node_enable(n);
 	code = join_wait(j, plan->managed && !j->args.node);
 	if (!code && plan->has_entries)
 		code = join_wait_leader(j);

@@ -150,6 +150,18 @@ int join_node_keys(const struct join *j, struct join_node *n)
 	return setup_keys_write(path, &j->token.ring);
 }
 
+void join_node_enable(struct join_node *n)
+{
+	n->was_enabled = ctl_unit_is_enabled(n->conf.name);
+	n->enabled = setup_unit("enable", n->conf.name);
+}
+
+void join_node_enable_undo(const struct join_node *n)
+{
+	if (n->enabled && !n->was_enabled)
+		setup_unit("disable", n->conf.name);
+}
+
 /* Returns false if the node is still running. */
 bool join_node_stop(const struct join_node *n)
 {
@@ -175,8 +187,7 @@ static void node_undo(const struct join *j, const struct join_node *n)
 {
 	if (!join_node_discard(n))
 		return;
-	if (n->enabled)
-		setup_unit("disable", n->conf.name);
+	join_node_enable_undo(n);
 	if (j->text && !strcmp(j->path, n->path))
 		setup_file_write(n->path, j->text, 0644);
 	else
@@ -281,7 +292,7 @@ static int node_add(struct join *j, struct join_node *n, const char *text)
 	code = join_node_keys(j, n) ?: setup_file_write(n->path, text, 0644) ?:
 	       node_make_way(j, n, &up) ?: ctl_up_conf(&n->conf, &up);
 	if (!code) {
-		n->enabled = setup_unit("enable", n->conf.name);
+		join_node_enable(n);
 		code = join_wait(j, !j->args.node && !n->reclaimed);
 		if (code == CTL_FAILED && node_may_vote(j, n))
 			code = CTL_UNKNOWN;

@@ -5,6 +5,8 @@
 
 # shellcheck source=tests/module/units.sh
 . "$TOP/tests/module/units.sh"
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
 
 t_unit_up() {
 	demo 2
@@ -45,6 +47,21 @@ t_unit_left_alone() {
 	refused 4 . ctl 1 status demo
 }
 t "up starts no unit that is disabled or might wait for it, and survives one that fails" t_unit_left_alone 1
+
+t_unit_failed_join() {
+	local verb
+	demo 1
+	systemd_boot 2
+	# This node hears only the answers to raftctl's own queries, so its join fails late.
+	queries_only 2
+	ctl 1 set demo ElectionTimeout=400ms
+	for verb in disable enable; do
+		at 2 "systemctl $verb raft@demo"
+		refused 1 'no entry has reached' systemd_on 2 "raftctl join demo 10.77.0.1 <$TMP/token"
+		is "$(systemd_on 2 'systemctl is-enabled raft@demo')" ${verb}d "the unit"
+	done
+}
+t "a failed join leaves the unit enabled or disabled, as it was" t_unit_failed_join 2
 
 t_unit_keeper() {
 	demo 1
