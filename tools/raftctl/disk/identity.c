@@ -37,17 +37,27 @@ bool ctl_identity_at(const char *path, uint64_t group, uint32_t node)
 	return found;
 }
 
-/* Return the block size of the log at @path, or 0 if it cannot be read. */
-uint32_t ctl_identity_block(const char *path)
+/* Returns all zeros if @path cannot be read. */
+static struct raft_disk_super_le super_at(const char *path)
 {
-	int err, fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	struct raft_disk_super_le super;
 
-	if (fd < 0)
-		return 0;
-	err = raft_pread(fd, 0, &super, sizeof(super));
-	close(fd);
-	return err ? 0 : le32_to_cpu(super.block);
+	if (fd < 0 || raft_pread(fd, 0, &super, sizeof(super)))
+		super = (struct raft_disk_super_le){ };
+	if (fd >= 0)
+		close(fd);
+	return super;
+}
+
+uint32_t ctl_identity_block(const char *path)
+{
+	return le32_to_cpu(super_at(path).block);
+}
+
+uint32_t ctl_identity_node(const char *path)
+{
+	return le32_to_cpu(super_at(path).node_id);
 }
 
 /* The hard state is read before the first entry. */

@@ -77,6 +77,8 @@ void ctl_discard_advise(const char *name, const char *file);
 int ctl_recovery_check(const char *name);
 
 /* own_address.c */
+const struct raft_conf_peer *ctl_conf_peer(const struct raft_conf *conf, uint32_t id);
+bool ctl_unlisted_tell(const struct raft_conf *conf);
 const struct raft_addr *ctl_own_address(const struct raft_conf *conf);
 int ctl_own_address_probe(const struct raft_addr *addr, uint16_t port);
 int ctl_own_address_check(const struct raft_conf *conf);

@@ -14,15 +14,34 @@
 
 #define POLL_US	200000
 
+/* Return the [Peer] section of node @id, or NULL. */
+const struct raft_conf_peer *ctl_conf_peer(const struct raft_conf *conf, uint32_t id)
+{
+	for (unsigned int i = 0; i < conf->n_peers; i++)
+		if (conf->peers[i].id == id)
+			return &conf->peers[i];
+	return NULL;
+}
+
 /* Return the address of node @conf->node, which must be known. */
 const struct raft_addr *ctl_own_address(const struct raft_conf *conf)
 {
-	unsigned int i;
+	const struct raft_conf_peer *own = ctl_conf_peer(conf, conf->node);
 
-	for (i = 0; i < conf->n_peers; i++)
-		if (conf->peers[i].id == conf->node)
-			return &conf->peers[i].addr;
-	return &conf->listen;
+	return own ? &own->addr : &conf->listen;
+}
+
+/* If the members' shared file has replaced the one that join wrote, say so, and return true. */
+bool ctl_unlisted_tell(const struct raft_conf *conf)
+{
+	struct ctl_place place;
+
+	if (conf->node || !ctl_place_read_own(conf, &place) || place.group_id != conf->group_id ||
+	    !conf->n_peers || ctl_conf_peer(conf, place.node))
+		return false;
+	ctl_warn("%s: this machine is node %u, which %s does not list: repeat raftctl join, or replace the [Peer] sections with Node and Listen",
+		 conf->name, place.node, conf->file);
+	return true;
 }
 
 /* Test whether a UDP socket can be bound to @addr and @port.  Returns 0 or a negative errno. */
@@ -113,6 +132,7 @@ int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms)
 		return ctl_own_address_check(conf) ? CTL_TIMEOUT : CTL_OK;
 	ctl_warn("%s: this machine has none of the addresses in %s: compare them with ip address",
 		 conf->name, conf->file);
-	renumber_advise(conf);
+	if (!ctl_unlisted_tell(conf))
+		renumber_advise(conf);
 	return CTL_TIMEOUT;
 }

@@ -398,9 +398,13 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 		/* raftctl renumber may have changed the file and started the node meanwhile. */
 		ret = raft_conf_load(&conf, path, node, stderr);
 	}
-	opt->by_address = !ret && !conf.node;
-	if (ret || raft_conf_node(&conf, stderr))
+	if (ret)
 		return CTL_USAGE;
+	opt->by_address = !conf.node;
+	if (raft_conf_node(&conf, stderr)) {
+		ctl_unlisted_tell(&conf);
+		return CTL_USAGE;
+	}
 	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);
 	ret = ctl_up_conf(&conf, opt);
 	/* The unit itself passes --boot, and it would not know the node of --node. */

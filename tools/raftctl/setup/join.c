@@ -250,7 +250,10 @@ static int ctl_join(int argc, char **argv)
 	if (!code) {
 		j.conf.log_size = j.args.log_size ?: j.conf.log_size;
 		j.started_ns = raft_clock_ns();
-		code = join_machine(&j);
+		if (!join_describes_node(&j.conf) && ctl_place_is_own_conf(j.conf.name, j.path))
+			code = join_with_shared_file(&j);
+		else
+			code = join_machine(&j);
 	}
 	raft_keyring_wipe(&j.token.ring);
 	free(j.text);

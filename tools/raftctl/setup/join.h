@@ -160,6 +160,8 @@ struct join_node {
 };
 
 /* join_node.c */
+int join_address_choose(const struct join *j, struct raft_ioc_member *self);
+int join_log_check(const struct join *j);
 int join_node_size_check(const struct join *j, const struct join_node *n);
 int join_node_keys(const struct join *j, struct join_node *n);
 void join_node_enable(struct join_node *n);
@@ -171,6 +173,10 @@ int join_as_new_node(struct join *j);
 
 /* join_machine.c */
 bool join_describes_node(const struct raft_conf *conf);
+int join_existing_node(struct join *j);
 int join_machine(struct join *j);
+
+/* join_shared.c */
+int join_with_shared_file(struct join *j);
 
 #endif /* _RAFT_JOIN_H */

@@ -290,18 +290,23 @@ static int node_join(struct join *j, struct join_node *n)
 	return code;
 }
 
-int join_machine(struct join *j)
+/* Join the node that has the id and the address in @j->conf. */
+int join_existing_node(struct join *j)
 {
 	struct join_node n = { .conf = j->conf };
 	enum join_state state = NO_NODE;
-	int code = CTL_OK;
+	int code = storage_find(&n.conf, &n.storage) ?: classify(j, &n, &state);
 
-	if (join_describes_node(&j->conf))
-		code = storage_find(&n.conf, &n.storage) ?: classify(j, &n, &state);
+	if (code)
+		return code;
 	j->plan = &plans[state];
-	if (code || state == NO_NODE)
-		return code ?: join_as_new_node(j);
 	raft_addr_resolve(&n.conf.listen, &n.self);
 	n.self.id = n.conf.node;
 	return node_join(j, &n);
+}
+
+int join_machine(struct join *j)
+{
+	j->plan = &plans[NO_NODE];
+	return join_describes_node(&j->conf) ? join_existing_node(j) : join_as_new_node(j);
 }

@@ -18,7 +18,7 @@
 #define ATTEMPTS_MAX	(2 * RAFT_NODES_MAX)
 
 /* A host name may lead to another network than the group uses, so route to the member's address. */
-static int address_choose(const struct join *j, struct raft_ioc_member *self)
+int join_address_choose(const struct join *j, struct raft_ioc_member *self)
 {
 	const struct raft_ioc_member *peer = join_member(&j->group, j->group.sender) ?: &j->via;
 	char text[RAFT_ADDR_STRLEN], via[RAFT_ADDR_STRLEN];
@@ -125,7 +125,7 @@ static int node_plan(struct join *j, struct join_node *n, char **text)
 		.log = j->args.up.log,
 		.settings = j->group.settings,
 	};
-	int code = address_choose(j, &contents.self) ?: id_choose(j, &contents.self);
+	int code = join_address_choose(j, &contents.self) ?: id_choose(j, &contents.self);
 
 	if (code)
 		return code;
@@ -348,14 +348,23 @@ static int attempt(struct join *j)
 	return code;
 }
 
-/* Join without a configuration for this node. */
-int join_as_new_node(struct join *j)
+/* Can the path of --log be written into a configuration? */
+int join_log_check(const struct join *j)
 {
 	const char *log = j->args.up.log;
-	int code, attempts = 0;
 
 	if (log && (*log != '/' || strpbrk(log, "#\n")))
 		return ctl_usage("--log must be an absolute path without '#' or a newline");
+	return CTL_OK;
+}
+
+/* Join without a configuration for this node. */
+int join_as_new_node(struct join *j)
+{
+	int code, attempts = 0;
+
+	if (join_log_check(j))
+		return CTL_USAGE;
 	if (ctl_group_runs(j->conf.name)) {
 		ctl_warn("%s: already running on this machine: see raftctl status %s",
 			 j->conf.name, j->conf.name);
