@@ -105,6 +105,10 @@ static enum finding compare(const struct raft_conf *conf, const char *log, struc
 
 	if (!ctl_place_read_own(conf, place))
 		return CURRENT;
+	/* The note is left from an earlier group of this name. */
+	if (place->group_id && place->group_id != conf->group_id &&
+	    !ctl_identity_at(place->log, conf->group_id, conf->node))
+		return CURRENT;
 	if (ran_as_other_node(place, conf, log))
 		return OTHER_NODE;
 	/* A missing mount can uncover an earlier log at the noted path. */
@@ -158,9 +162,12 @@ static void finding_print(enum finding found, const struct raft_conf *conf, cons
 			 name, log, place->log);
 }
 
-static void override_print(enum finding found, const char *name, const char *log,
+static void override_print(enum finding found, const struct raft_conf *conf, const char *log,
 			   enum last_log_use use)
 {
+	/* With a [Peer] list, only --log makes a new log beside an old one. */
+	const char *option = conf->n_peers ? " --log with that path" : "", *name = conf->name;
+
 	if (use == LAST_LOG_READ) {
 		if (found == BEHIND || found == SUPERSEDED || found == EARLY_COPY)
 			ctl_warn("%s: to use that log all the same, add --log %s", name, log);
@@ -171,15 +178,15 @@ static void override_print(enum finding found, const char *name, const char *log
 		ctl_warn("%s: only while the other nodes have a leader can a new log catch up instead: raftctl up %s --log %s",
 			 name, name, log);
 	} else if (found == EARLY_COPY) {
-		ctl_warn("%s: once the other nodes have a leader, set Log to a new path, and run raftctl up %s",
-			 name, name);
+		ctl_warn("%s: once the other nodes have a leader, set Log to a new path, and run raftctl up %s%s",
+			 name, name, option);
 		ctl_warn("%s: only if no node has those entries, accept their loss: raftctl up %s --log %s",
 			 name, name, log);
 	} else if (found == SUPERSEDED) {
 		ctl_warn("%s: if the later log stayed empty, start the old one: raftctl up %s --log %s",
 			 name, name, log);
-		ctl_warn("%s: if the later log had entries and is lost, keep the old one.  Once the other nodes have a leader, set Log to a new path, and run raftctl up %s",
-			 name, name);
+		ctl_warn("%s: if the later log had entries and is lost, keep the old one.  Once the other nodes have a leader, set Log to a new path, and run raftctl up %s%s",
+			 name, name, option);
 	}
 }
 
@@ -209,7 +216,7 @@ int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_
 
 	if (!is_acceptable(found, conf, use)) {
 		finding_print(found, conf, log, &place);
-		override_print(found, conf->name, log, use);
+		override_print(found, conf, log, use);
 		return CTL_FAILED;
 	}
 	if ((found == MISSING || found == LEFT_BEHIND) && ctl_place_is_of(&place, conf))

@@ -203,3 +203,31 @@ t_log_initial_member() {
 	has_log 3 kept
 }
 t "a reinstalled machine rejoins a group whose members are only in [Peer] lists" t_log_initial_member
+
+t_log_leftover_note() {
+	RAFT_LOG=/var/lib/raft/g.log raft_conf g 1 -s 1M
+	on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft; raftctl up g; raftctl down g; rm /var/lib/raft/*"
+	refused 1 'is the file system mounted' boot 1
+	sed -i '/^\[Group/a Id = 0x77' "$TMP/node1/etc/g.conf"
+	boot 1
+	ctl 1 propose new
+}
+t "a leftover note stops its own group, but not one with a new Id" t_log_leftover_note 1
+
+t_log_new_path_advice() {
+	local i
+	RAFT_LOG=/var/lib/raft/g.log raft_conf g 3 -s 1M
+	for i in 1 2 3; do on_machine $i "cp $RAFT_DIR/g.conf /etc/raft; exec raftctl up g"; done
+	ctl 1 propose early
+	cp "$TMP/node1/lib/g.log" "$TMP/early.log"
+	ctl 1 propose late
+	on 1 down g
+	mv "$TMP/early.log" "$TMP/node1/lib/g.log"
+	refused 1 'set Log to a new path' on 1 up g
+	log_at "$TMP/new.log"
+	on_machine 1 "$(sed -n "s|with that path|$TMP/new.log|; s/.*new path, and run //p" "$TMP/err")"
+	has_log 1 "early late"
+	stop 1
+	boot 1
+}
+t "the advice for an early copy works with a [Peer] list" t_log_new_path_advice
