@@ -4,8 +4,34 @@
  */
 #include "log.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
+
+#define POLL_US		50000
+
+/*
+ * A member with a new log learns from the leader that it is a member.  A node that no leader calls
+ * within an election timeout is taken to be none.  Returns what is left of @timeout_ms, or 0.
+ */
+static uint32_t membership_wait(int fd, uint32_t timeout_ms)
+{
+	uint64_t since = raft_clock_ns(), ms;
+	struct raft_ioc_status st;
+
+	while (!raft_ioc_status(fd, &st, NULL) && !(st.state & RAFT_STATUS_REMOVED)) {
+		ms = (raft_clock_ns() - since) / RAFT_NS_PER_MS;
+		timeout_ms = timeout_ms ?: st.propose_timeout_ms;
+		if (ms >= timeout_ms)
+			break;
+		if (st.state & RAFT_STATUS_MEMBER)
+			return timeout_ms - ms;
+		if (!st.leader && !(st.state & RAFT_STATUS_LOST) && ms >= st.election_timeout_ms)
+			break;
+		usleep(POLL_US);
+	}
+	return 0;
+}
 
 static int ctl_read(int argc, char **argv)
 {
@@ -35,6 +61,11 @@ static int ctl_read(int argc, char **argv)
 	if (code)
 		return code;
 	ret = raft_ioc_read(fd, flags, timeout_ms, &index);
+	if (ret == -ENOTCONN) {
+		timeout_ms = membership_wait(fd, timeout_ms);
+		if (timeout_ms)
+			ret = raft_ioc_read(fd, flags, timeout_ms, &index);
+	}
 	close(fd);
 	if (ret)
 		return ctl_fail(RAFT_OP_BARRIER, ret, group, NULL);

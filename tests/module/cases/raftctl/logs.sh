@@ -231,3 +231,17 @@ t_log_new_path_advice() {
 	boot 1
 }
 t "the advice for an early copy works with a [Peer] list" t_log_new_path_advice
+
+t_log_new_read() {
+	three
+	ctl 1 propose kept
+	stop 3
+	sleep 20
+	rm "$TMP"/node3/lib/*
+	on_machine 3 'raftctl up g; raftctl read g; raftctl tail --no-follow | grep -x kept'
+	ctl 1 member remove g 3
+	refused 1 'not a member' ctl 3 read g --timeout 600s
+	blank g 4
+	refused 1 'not a member' ctl 4 read g --timeout 600s
+}
+t "read waits for a member with a new log, but not for a removed or unknown node" t_log_new_read 4
