@@ -58,6 +58,7 @@ playbook() {
 t_guide_playbook() {
 	local i
 	playbook
+	for i in 1 2 3; do is "$(raft_get demo $i node)" $i "the id of node$i"; done
 	ctl 1 propose old
 	for i in 3 1; do
 		ctl $i down demo --no-transfer
