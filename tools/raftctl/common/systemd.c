@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #define QUERY_S		10
-#define ADOPT_S		30	/* The unit finds the node running, and only syncs two small files. */
+#define ADOPT_S		30	/* The unit finds the node running, and only syncs its notes. */
 #define JOB_S		100	/* Longer than systemd's default timeout of 90 s. */
 #define ENDLESS_STOP_S	3600
 #define NOTICE_S	15
@@ -52,7 +52,8 @@ static bool systemctl_wait(pid_t pid, const char *const args[], unsigned int lim
 			return false;
 		}
 		if (waited_s >= NOTICE_S && !told) {
-			ctl_warn("waiting up to %u s for systemctl %s %s", limit_s, args[0], args[1]);
+			ctl_warn("waiting up to %u s for systemctl %s %s", limit_s, args[0],
+				 args[1]);
 			told = true;
 		}
 		usleep(waited_s ? 20 * POLL_US : POLL_US);
@@ -80,7 +81,7 @@ static bool systemctl(const char *const args[], unsigned int limit_s, int out)
 	return !err && systemctl_wait(pid, args, limit_s);
 }
 
-/* Run a systemctl command that waits for no job.  Returns its output in @text: "" after a failure. */
+/* Run a systemctl command that waits for no job.  Returns its output, or "" after a failure. */
 char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT])
 {
 	int fd = memfd_create("systemctl", MFD_CLOEXEC);
@@ -103,7 +104,7 @@ static const char *unit_name(const char *prefix, const char *name, char unit[NAM
 
 static char *unit_show(const char *unit, const char *properties, char text[CTL_SYSTEMCTL_TEXT])
 {
-	const char *args[] = { "show", unit, "--value", "--property", properties, NULL };
+	const char *args[6] = { "show", unit, "--value", "--property", properties, NULL };
 
 	return ctl_systemctl_output(args, text);
 }
@@ -114,7 +115,7 @@ static unsigned int stop_timeout_s(const char *unit)
 	char text[CTL_SYSTEMCTL_TEXT], *rest = unit_show(unit, "TimeoutStopUSec", text), *word;
 	unsigned int seconds = 0, n;
 
-	while ((word = strsep(&rest, " \n")) && *word) {
+	while ((word = strsep(&rest, "\n ")) && *word) {
 		n = strtoul(word, &word, 10);
 		if (!strcmp(word, "h"))
 			seconds += n * 3600;
@@ -132,13 +133,14 @@ static unsigned int stop_timeout_s(const char *unit)
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
 {
 	char unit[NAME_MAX];
-	const char *args[] = { verb, unit_name(prefix, name, unit), NULL };
+	const char *args[3] = { verb, unit_name(prefix, name, unit), NULL };
 
 	if (!ctl_systemd_runs())
 		return false;
 	if (systemctl(args, JOB_S + (strcmp(verb, "stop") ? 0 : stop_timeout_s(unit)), -1))
 		return true;
-	ctl_warn("%s: systemctl %s %s failed: run it again after fixing the cause", name, verb, unit);
+	ctl_warn("%s: systemctl %s %s failed: run it again after fixing the cause", name, verb,
+		 unit);
 	return false;
 }
 
@@ -213,8 +215,8 @@ static bool runs_in(const char *unit)
 void ctl_unit_start(const char *name)
 {
 	char unit[NAME_MAX], marker[PATH_MAX];
-	const char *is_active[] = { "is-active", unit_name("raft", name, unit), NULL };
-	const char *start[] = { "start", unit, "--job-mode=ignore-dependencies", NULL };
+	const char *is_active[3] = { "is-active", unit_name("raft", name, unit), NULL };
+	const char *start[4] = { "start", unit, "--job-mode=ignore-dependencies", NULL };
 
 	if (!ctl_systemd_runs() || runs_in(unit) || systemctl(is_active, QUERY_S, -1))
 		return;

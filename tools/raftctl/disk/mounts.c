@@ -96,8 +96,8 @@ static int path_check(const char *name, const char *path)
 				 name, m.where, name, path, m.id);
 			return CTL_FAILED;
 		}
-		ctl_warn("%s: warning: %s is not mounted, and %s would hide %s", name, m.where, m.id,
-			 path);
+		ctl_warn("%s: warning: %s is not mounted, and %s would hide %s", name, m.where,
+			 m.id, path);
 	}
 	return CTL_OK;
 }

@@ -12,7 +12,7 @@
 
 /*
  * A member with a new log learns from the leader that it is a member.  A node that no leader calls
- * within an election timeout is taken to be none.  Returns what is left of @timeout_ms, or 0.
+ * within an election timeout counts as a non-member.  Returns the rest of @timeout_ms, or 0.
  */
 static uint32_t membership_wait(int fd, uint32_t timeout_ms)
 {

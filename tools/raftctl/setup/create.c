@@ -338,8 +338,7 @@ static int retain_parse(const char *text, struct create_options *opt)
 	if (raft_size_parse(text, &bytes) || !bytes || bytes > RETAIN_MAX)
 		return ctl_usage("--retain is \"%s\", expected a size such as 16M", text);
 	if (opt->log_size && bytes > opt->log_size / 4 * 3)
-		return ctl_usage("--retain %s exceeds three quarters of the log: raise or omit --log-size",
-				 text);
+		return ctl_usage("--retain exceeds three quarters of --log-size: omit the latter");
 	if (bytes < RAFT_LOG_MIN && !text[strspn(text, "0123456789")])
 		ctl_warn("warning: --retain %s counts bytes, not commands", text);
 	opt->retain_bytes = bytes;
@@ -360,10 +359,11 @@ int create_options_parse(int argc, char **argv, bool restores, struct create_opt
 		{ "force", no_argument, NULL, 'f' },
 		{ }
 	};
+	const struct option *accepted = restores ? options + 1 : options;
 	const char *retain = NULL;
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "", restores ? options + 1 : options)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "", accepted)) != -1) {
 		if (c == 'a')
 			opt->address = optarg;
 		else if (c == 'm')

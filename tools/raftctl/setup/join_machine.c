@@ -231,7 +231,8 @@ static void start_undo(const struct join *j, const struct join_node *n)
 	}
 	/* A new log that has to stay keeps its note. */
 	if (j->plan->undo == UNDO_STOP ||
-	    (j->plan->undo == UNDO_DISCARD && !ctl_identity_at(log, n->conf.group_id, n->conf.node)))
+	    (j->plan->undo == UNDO_DISCARD &&
+	     !ctl_identity_at(log, n->conf.group_id, n->conf.node)))
 		new_notes_remove(n);
 	if (*n->new_keys)
 		unlink(n->new_keys);

@@ -54,7 +54,7 @@ static int listed_join(struct join *j, const struct raft_conf_peer *peer, const 
 	return join_existing_node(j);
 }
 
-/* A stopped node keeps the address at which the group knows it, unless that is another machine's. */
+/* A stopped node keeps its address in the member list, unless that is another machine's. */
 static int address_find(struct join *j, struct raft_ioc_member *self)
 {
 	const struct raft_ioc_member *listed;
@@ -93,7 +93,9 @@ static int unlisted_join(struct join *j, const struct raft_ioc_member *self)
 			j->listen = *self;
 		code = join_existing_node(j);
 		j->text = shared;
-		if (code && code != CTL_UNKNOWN && (code != CTL_TIMEOUT || !ctl_group_runs(conf.name)))
+		/* A node that may still become a member must be able to restart. */
+		if (code && code != CTL_UNKNOWN &&
+		    (code != CTL_TIMEOUT || !ctl_group_runs(conf.name)))
 			setup_file_write(j->path, shared, 0644);
 	}
 	free(text);
