@@ -157,8 +157,10 @@ void raft_heartbeat_broadcast(struct raft *r)
 		 */
 		m.commit = min(p->match, r->commit);
 		m.flags = raft_heartbeat_is_quiet(r, p) ? RAFT_MSG_QUIET : 0;
-		if (due && !(m.flags & RAFT_MSG_QUIET))
+		if (due && !(m.flags & RAFT_MSG_QUIET)) {
 			raft_flow_heartbeat_sent(r, p);
+			raft_link_quality_sent(r, p);
+		}
 		raft_outbox_send(r, &m);
 	}
 	if (due)

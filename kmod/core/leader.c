@@ -499,6 +499,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	    m->round > r->lead.round)
 		return;
 	p->heartbeat.acked_round = max(p->heartbeat.acked_round, m->round);
+	raft_link_quality_answered(p, m->round);
 	p->priority = m->priority;
 	/* If the peer promises not to vote, it does so for the length of its election timeout. */
 	if (fresh && m->vote_lease_ns)

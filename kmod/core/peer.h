@@ -59,6 +59,18 @@ struct raft_outgoing_snapshot {
 	u64 progress_at;	/* When @acked last increased. */
 };
 
+/* A leader's statistics of the link to a peer (link_quality.c). */
+struct raft_link_quality {
+	u64 round;		/* The heartbeat round that is being sampled, or 0. */
+	u64 sent_at;		/* Send time of that round. */
+	u64 incarnation;	/* The peer's incarnation when it last responded, or 0. */
+	u64 returned_at;	/* End of the last outage. */
+	u32 outages;		/* Number of outages in close succession. */
+	u32 loss;		/* Moving average of the share of lost samples. */
+	bool silent;		/* The peer was not responding at the last heartbeat. */
+	u8 flags;		/* RAFT_LINK_* */
+};
+
 /* This node's view of another node, or of itself. */
 struct raft_peer {
 	u32 id;			/* Node id. */
@@ -158,6 +170,7 @@ struct raft_peer {
 		u32 streak;		/* Consecutive required replies that arrived in time. */
 		u64 lease_until;	/* The peer will not vote before this (lease clock). */
 	} heartbeat;
+	struct raft_link_quality quality;
 	struct {
 		u64 waiting;		/* The peer's read batch for the next round, or 0. */
 		/* The peer's read batch, or 0, for each round in raft_reads.in_flight. */
@@ -225,6 +238,10 @@ bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p);
 void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round);
 bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const struct raft_msg *out,
 			       bool fresh);
+
+/* link_quality.c */
+void raft_link_quality_sent(struct raft *r, struct raft_peer *p);
+void raft_link_quality_answered(struct raft_peer *p, u64 round);
 
 /* fitness.c */
 u8 raft_fitness_own(const struct raft *r);

@@ -36,6 +36,7 @@ void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 	p->commit_sent = 0;
 	memset(&p->rejoin, 0, sizeof(p->rejoin));
 	memset(&p->stall, 0, sizeof(p->stall));
+	memset(&p->quality, 0, sizeof(p->quality));
 	p->active = false;
 	p->loss.reported = false;
 	p->joint.ready = false;

@@ -73,6 +73,10 @@ enum raft_poll_result {
 	RAFT_POLL_VETO = 2,	/* it has entries */
 };
 
+/* Problems of the link to a peer (link_quality.c). */
+#define RAFT_LINK_LOSSY		0x1
+#define RAFT_LINK_FLAPPING	0x2
+
 /* The leader's view of one peer. */
 struct raft_peer_status {
 	u32 id;
@@ -80,6 +84,7 @@ struct raft_peer_status {
 	u8 state;		/* enum raft_progress_state */
 	u8 alarm;		/* RAFT_ALARM_* about this peer; known on any node. */
 	u8 poll;		/* enum raft_poll_result */
+	u8 link;		/* RAFT_LINK_* */
 	u64 match;		/* Highest index known to be durable on the peer. */
 	u64 next;		/* Next index to send. */
 	u32 inflight;		/* Number of APPENDs in flight. */

@@ -116,6 +116,7 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 		out->poll = raft_bootstrap_result(r, p);
 	out->flags = p->flags;
 	out->state = p->state;
+	out->link = p->quality.flags;
 	out->match = p->match;
 	out->next = p->next;
 	out->inflight = p->inflight.count;

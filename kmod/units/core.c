@@ -29,6 +29,7 @@
 #include "core/init.c"
 #include "core/leader.c"
 #include "core/lease.c"
+#include "core/link_quality.c"
 #include "core/live_quorum.c"
 #include "core/log.c"
 #include "core/membership.c"
