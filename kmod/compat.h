@@ -21,7 +21,10 @@
 #include <linux/interrupt.h>
 #include <linux/kthread.h>
 #include <linux/module.h>
+#include <linux/mount.h>
+#include <linux/nsproxy.h>
 #include <linux/sched.h>
+#include <linux/sched/task.h>
 #include <linux/swait.h>
 #include <linux/uio.h>
 #include <linux/wait.h>
@@ -126,6 +129,10 @@ static inline struct net *raft_tag_to_net(void *tag)
 
 /* ip6_sock_set_addr_preferences() takes a bool in early 6.1 and in 6.4, which inverts this flag. */
 #define raft_sk_prefer_public(sk)	(inet6_sk(sk)->srcprefs = IPV6_PREFER_SRC_PUBLIC)
+
+/* The VFS exports no test for a mount that has left its namespace, or for the first namespace. */
+#define raft_mnt_is_detached(mnt)	(READ_ONCE((mnt)->mnt_flags) & MNT_UMOUNT)
+#define raft_in_initial_mnt_ns()	(current->nsproxy->mnt_ns == init_task.nsproxy->mnt_ns)
 
 /* The test of udp_poll(), which would also verify the checksum of the first packet. */
 #define raft_udp_is_empty(sk) ({					\

@@ -14,6 +14,8 @@
 #include <linux/stddef.h>
 #include <linux/uaccess.h>
 
+#include "group/disk_health.h"
+#include "group/log_path.h"
 #include "group/raft_group.h"
 #include "lib/address.h"
 #include "lib/clock.h"
@@ -219,6 +221,12 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 			peer->flags |= RAFT_PEER_STALLED;
 		if (pub->peer_diagnosis[i].disk_full)
 			peer->flags |= RAFT_PEER_DISK_FULL;
+		if (pub->peer_diagnosis[i].disk_bad)
+			peer->flags |= RAFT_PEER_DISK_BAD;
+		if (st->peers[i].link & RAFT_LINK_LOSSY)
+			peer->flags |= RAFT_PEER_LOSSY;
+		if (st->peers[i].link & RAFT_LINK_FLAPPING)
+			peer->flags |= RAFT_PEER_FLAPPING;
 		if (st->peers[i].lost)
 			peer->flags |= RAFT_PEER_LOST;
 		if (st->peers[i].state == RAFT_REPLICATE)
@@ -363,6 +371,9 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 		s.state |= RAFT_STATUS_QUORUM_FULL;
 	if (raft_group_log_is_deleted(g))
 		s.state |= RAFT_STATUS_LOG_DELETED;
+	if (raft_log_path_changed(g))
+		s.state |= RAFT_STATUS_LOG_MOVED;
+	s.state |= raft_disk_health_state(g);
 	if (READ_ONCE(g->rejoined))
 		s.state |= RAFT_STATUS_REJOINED;
 	raft_status_snapshot(&s, g);

@@ -358,6 +358,8 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		pr_warn("%s: node %u: the clock shows a year after 2114, and is ignored: set the date\n",
 			ioc->name, ioc->node_id);
 	INIT_WORK(&p->refill, boot_refill);
+	raft_disk_health_init(&p->disk_health);
+	raft_log_path_init(&p->log_path, files->log);
 	err = raft_fetch_init(&p->fetch, g);
 	if (err)
 		return err;
@@ -380,6 +382,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		err = boot_core(p, files->log, &boot);
 	if (err)
 		return err;
+	raft_disk_health_start(p);
 	pr_info("%s: node %u started: boot %llu, last entry %llu, term %llu%s%s\n",
 		ioc->name, ioc->node_id, boot.incarnation, boot.last_index,
 		boot.hs.term, boot.fresh ? ", new log" : "",

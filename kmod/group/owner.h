@@ -19,9 +19,11 @@
 #include <linux/workqueue.h>
 
 #include "core/raft_core.h"
+#include "disk_health.h"
 #include "evict.h"
 #include "full.h"
 #include "fetch.h"
+#include "log_path.h"
 #include "raft_group.h"
 #include "reports.h"
 #include "request/raft_request.h"
@@ -67,6 +69,8 @@
  * @policy: snapshots that the kernel takes by itself
  * @evict: the eviction state
  * @fetch: reads evicted entries back for @core
+ * @disk_health: detects a slow or dead disk
+ * @log_path: where the log was at the start
  * @wal_last: counters of the log when it was closed; [g->pub_lock]
  * @st: the most recently read status of @core
  * @printk: deferred messages for the kernel log
@@ -106,6 +110,8 @@ struct raft_group_priv {
 	struct raft_snapshot_policy policy;
 	struct raft_evict evict;
 	struct raft_fetch fetch;
+	struct raft_disk_health disk_health;
+	struct raft_log_path log_path;
 	struct raft_wal_stat wal_last;
 	struct raft_status st;
 	struct raft_printk printk;

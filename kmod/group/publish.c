@@ -318,6 +318,7 @@ void raft_publish_now(struct raft_group_priv *p)
 		raft_wal_stat(g->wal, &wal);
 		p->requests.log_used = wal.used;
 		tell_disk(p, &wal);
+		raft_disk_health_pass(p, &wal);
 		raft_snapshot_policy_pass(p, &wal);
 	}
 	p->link.disk_full = g->snapshots && raft_snapshots_no_space(g->snapshots);

@@ -4,6 +4,7 @@
  */
 #include "group/alarm.c"
 #include "group/boot.c"
+#include "group/disk_health.c"
 #include "group/evict.c"
 #include "group/fence.c"
 #include "group/fetch.c"
@@ -13,6 +14,7 @@
 #include "group/gate_address.c"
 #include "group/gate_filter.c"
 #include "group/lifecycle.c"
+#include "group/log_path.c"
 #include "group/lookup.c"
 #include "group/override.c"
 #include "group/override_file.c"

@@ -8,6 +8,7 @@
 #include "wal/gaps.c"
 #include "wal/index.c"
 #include "wal/open.c"
+#include "wal/probe.c"
 #include "wal/queue.c"
 #include "wal/reader.c"
 #include "wal/writer.c"

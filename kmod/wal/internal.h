@@ -9,6 +9,7 @@
  * index.c    finds records in the file
  * gaps.c     tracks the entries that are not commands
  * reader.c   reads entries back
+ * probe.c    tests an idle disk
  * backend.c  direct I/O, or page cache and fsync
  * fault.c    faults for tests (RAFT_FAULTS)
  *

@@ -144,6 +144,8 @@ u64 raft_wal_cost(const struct raft_wal *wal, u32 len);
 u32 raft_wal_block(const struct raft_wal *wal);
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
 bool raft_wal_is_deleted(const struct raft_wal *wal);
+struct file *raft_wal_file(const struct raft_wal *wal);
+int raft_wal_probe(struct raft_wal *wal);
 u64 raft_wal_before(struct raft_wal *wal, u64 last, u64 bytes);
 u64 raft_wal_before_commands(struct raft_wal *wal, u64 index, u64 commands);
 void raft_wal_set_stateful(struct raft_wal *wal, bool stateful);

@@ -205,6 +205,8 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_PROGRESS	0x800000	/* RAFT_IOC_PROGRESS */
 #define RAFT_FEATURE_STALLED	0x1000000	/* RAFT_PEER_STALLED */
 #define RAFT_FEATURE_LOG_RESERVE 0x2000000	/* a full log refuses only commands */
+/* RAFT_STATUS_LOG_MOVED, _DISK_BAD and _DISK_SLOW; RAFT_PEER_LOSSY, _FLAPPING and _DISK_BAD */
+#define RAFT_FEATURE_HEALTH	0x10000000
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -1137,6 +1139,9 @@ struct raft_ioc_peer {
 #define RAFT_PEER_DISK_FULL	0x100000	/* leader only: see RAFT_SNAPSHOT_NO_SPACE */
 /* Leader only: the member is full, or has stored nothing for four election timeouts. */
 #define RAFT_PEER_STALLED	0x1000000
+#define RAFT_PEER_LOSSY		0x2000000	/* leader only: many heartbeats get no reply */
+#define RAFT_PEER_FLAPPING	0x4000000	/* leader only: it keeps falling silent */
+#define RAFT_PEER_DISK_BAD	0x8000000	/* leader only: see RAFT_STATUS_DISK_BAD */
 #define RAFT_PEER_RANK		0xf0000000	/* leader only: the member's RAFT_FIT_RANK */
 #define RAFT_PEER_RANK_SHIFT	28
 /* Also on followers, except for stalled members, if the leader and both nodes have version 7: */
@@ -1165,6 +1170,9 @@ struct raft_ioc_peer {
 #define RAFT_STATUS_REJOINED	0x40	/* started as a new group of one, but was readmitted */
 #define RAFT_STATUS_QUORUM_FULL	0x80	/* the leader or every quorum has a full log */
 #define RAFT_STATUS_LOG_DELETED	0x100	/* the log file has no name, so a stop destroys it */
+#define RAFT_STATUS_LOG_MOVED	0x400	/* the log file has left the path that it started at */
+#define RAFT_STATUS_DISK_BAD	0x800	/* a test of the idle disk has failed, or hangs */
+#define RAFT_STATUS_DISK_SLOW	0x1000	/* log writes have been slow for ten seconds or more */
 
 /**
  * struct raft_ioc_status - RAFT_IOC_STATUS: the state of the attached group

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * disk_health.c - detects a disk that stays slow, and the dead disk of an idle node.
+ *
+ * Both are only reported.  The probe never writes: a failed write stops a node, so a short fault of
+ * shared storage would stop all the nodes of an idle group.
+ */
+#include <linux/fs.h>
+#include <linux/ktime.h>
+
+#include "disk_health.h"
+#include "owner.h"
+#include "wal/raft_wal.h"
+
+#define PROBE_INTERVAL	(300 * HZ)
+#define PROBE_RETRY	(10 * HZ)
+#define PROBE_HUNG_NS	(30 * NSEC_PER_SEC)	/* enough for a disk to spin up */
+
+/*
+ * Each slow write adds a multiple of its duration to a leaky bucket.  The bucket fills if such
+ * writes take over a quarter of the time, and the disk stays slow while it is half full.
+ */
+#define SLOW_WRITE_NS	(125 * NSEC_PER_MSEC)	/* or an eighth of a longer election timeout */
+#define SLOW_WEIGHT	4
+#define SLOW_BUCKET_NS	(60 * NSEC_PER_SEC)
+
+static bool disk_is_bad(const struct raft_disk_health *d)
+{
+	u64 from = READ_ONCE(d->bad_from);
+
+	return from && ktime_get_ns() >= from;
+}
+
+static void probe_disk(struct raft_group_priv *p, struct raft_wal *wal)
+{
+	struct raft_disk_health *d = &p->disk_health;
+	u64 before = d->bad_from;
+	int err;
+
+	if (!before)
+		WRITE_ONCE(d->bad_from, ktime_get_ns() + PROBE_HUNG_NS);
+	err = raft_wal_probe(wal);
+	if (err == -ENOMEM) {
+		WRITE_ONCE(d->bad_from, before);
+		return;
+	}
+	WRITE_ONCE(d->bad_from, err ? ktime_get_ns() : 0);
+	if (err && !before)
+		pr_warn("%s: node %u: the disk of the log failed its periodic test (error %d). The next write may stop the node\n",
+			name_of(p), id_of(p), err);
+}
+
+static void probe_work(struct work_struct *work)
+{
+	struct raft_group_priv *p = container_of(work, typeof(*p), disk_health.probe.work);
+	struct raft_wal *wal = raft_group_hold_wal(p->g);
+	struct raft_disk_health *d = &p->disk_health;
+	struct raft_wal_stat stat;
+
+	if (!wal)
+		return;
+	raft_wal_stat(wal, &stat);
+	/* Writes test the disk better, and a read could delay them. */
+	if (!stat.error && (d->bad_from || stat.writes == d->probed_writes))
+		probe_disk(p, wal);
+	d->probed_writes = stat.writes;
+	raft_wal_release(wal);
+	queue_delayed_work(p->fetch.wq, &d->probe, d->bad_from ? PROBE_RETRY : PROBE_INTERVAL);
+}
+
+void raft_disk_health_init(struct raft_disk_health *d)
+{
+	INIT_DELAYED_WORK(&d->probe, probe_work);
+}
+
+/* Start the probes, once the log is open.  Process context. */
+void raft_disk_health_start(struct raft_group_priv *p)
+{
+	struct file *log = raft_wal_file(p->g->wal);
+
+	/* An update of the access time is a write, whose failure would abort the journal. */
+	spin_lock(&log->f_lock);
+	log->f_flags |= O_NOATIME;
+	spin_unlock(&log->f_lock);
+	queue_delayed_work(p->fetch.wq, &p->disk_health.probe, PROBE_INTERVAL);
+}
+
+/* Call this before raft_fetch_stop().  Waits for a probe in progress. */
+void raft_disk_health_stop(struct raft_disk_health *d)
+{
+	cancel_delayed_work_sync(&d->probe);
+}
+
+/* The owner calls this before a publication. */
+void raft_disk_health_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
+{
+	struct raft_disk_health *d = &p->disk_health;
+	u64 completed, now, weight;
+
+	p->link.disk_bad = disk_is_bad(d);
+	if (wal->last_ns < SLOW_WRITE_NS ||
+	    wal->last_ns < (u64)p->g->settings.election_timeout_ms * NSEC_PER_MSEC / 8)
+		return;
+	completed = wal->writes - !!wal->busy_ns;
+	if (completed <= d->counted_write)
+		return;
+	d->counted_write = completed;
+	/* One stall, however long, must not fill half of the bucket. */
+	weight = min_t(u64, SLOW_WEIGHT * wal->last_ns, SLOW_BUCKET_NS / 4);
+	now = ktime_get_ns();
+	WRITE_ONCE(d->slow_until, min(max(d->slow_until, now) + weight, now + SLOW_BUCKET_NS));
+}
+
+/* Return RAFT_STATUS_DISK_BAD and RAFT_STATUS_DISK_SLOW, as they apply.  Any context. */
+u32 raft_disk_health_state(const struct raft_group *g)
+{
+	const struct raft_disk_health *d = &g->priv->disk_health;
+	bool slow = READ_ONCE(d->slow_until) > ktime_get_ns() + SLOW_BUCKET_NS / 2;
+
+	return (disk_is_bad(d) ? RAFT_STATUS_DISK_BAD : 0) | (slow ? RAFT_STATUS_DISK_SLOW : 0);
+}
