@@ -24,8 +24,8 @@ KINDS = [
     # The table that completes "ALARM node %u %s".
     ("status_says", "tools/raftctl/common/alarm.c", r'\[RAFT_ALARM_\w+\] = {\s*"\w+", "([^"]+)"',
      r"status_says \S+ .ALARM +node \S+ ([^'\"]+)"),
-    ("top_says", "tools/raftctl/common/health*.c", r'trouble\(h, "([A-Z ]+)"',
-     r"(?:top_says|diagnosed) \S+ \S+ " + QUOTED),
+    ("top_says", "tools/raftctl/common/health*.[ch]", r'trouble\(h, "([A-Z ]+)"',
+     r"(?:top_says|diagnosed|unhealthy) \S+ \S+ " + QUOTED),
     ("klog_gets", "kmod/*/*.c", LEVEL + r'\s*"([^"]{10,})"',
      r"(?<!! )(?<!if )klog_(?:gets|has) " + QUOTED),
 ]

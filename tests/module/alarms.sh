@@ -39,3 +39,14 @@ diagnosed() {
 
 # explains I 'REGEX': wait-leader at node I times out, and gives this cause.
 explains() { refused 5 "$2" ctl "$1" wait-leader g --timeout 5s; }
+
+# passes I [OPTION...]: raftctl health succeeds at node I.
+passes() { ctl "$1" health g "${@:2}" >"$TMP/health" || fail "health ${*:2} at node $1: $(cat "$TMP/health")"; }
+
+# unhealthy I NODE 'WORD' [OPTION...]: raftctl health fails at node I, and gives WORD for NODE.
+unhealthy() {
+	local rc=0
+	ctl "$1" health g "${@:4}" >"$TMP/health" || rc=$?
+	[ $rc = 1 ] && grep -qE "^g: ($3): node $2: " "$TMP/health" ||
+		fail "health ${*:4} at node $1 exited with $rc, and lacks $3 for node $2: $(cat "$TMP/health")"
+}

@@ -45,6 +45,7 @@ static const struct ctl_command *const commands[] = {
 	HEADING("Monitor"),
 	&ctl_status_command,
 	&ctl_top_command,
+	&ctl_health_command,
 	&ctl_events_command,
 	&ctl_metrics_command,
 	&ctl_record_command,

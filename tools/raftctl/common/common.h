@@ -162,6 +162,7 @@ void ctl_moves_print(FILE *out, const struct ctl_snapshot *snap);
 struct ctl_majority {
 	unsigned int voters;
 	unsigned int heard;
+	unsigned int working;	/* heard, and able to store entries */
 	unsigned int needed;
 };
 
@@ -170,6 +171,7 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m);
 bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
 bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size);
+bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 int ctl_stop_check(int fd, struct ctl_snapshot *snap, const char *remedy);
 
 /* programs.c */
@@ -184,8 +186,11 @@ void ctl_fields_dump(const struct ctl_snapshot *snap);
 void ctl_json_status(struct raft_json *j, const struct ctl_snapshot *snap);
 void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
 
-/* health.c */
+/* health.c, health_node.c */
 
+#define CTL_NODE_VERDICTS_MAX	16
+#define CTL_VERDICTS_MAX	(CTL_NODE_VERDICTS_MAX + RAFT_NODES_MAX)
+#define CTL_LABEL_LEN	16
 #define CTL_WHY_LEN	224
 #define CTL_NO_SNAPSHOT_FILES \
 	"the node has no snapshot files, so it cannot compact its log: restart it with Snapshots = PATH or RAFT_START_SNAPSHOTS"
@@ -213,15 +218,28 @@ struct ctl_mark {
  * @snap: the last look
  * @marks: of @snap.peers, in their order
  * @n_marks: how many there are; 0 unless this node leads
+ * @written_at: when a look last found a new write to the log, or 0
+ * @is_writing: that look was within the last election timeout
  */
 struct ctl_watch {
 	struct ctl_snapshot snap;
 	struct ctl_mark marks[RAFT_NODES_MAX];
 	unsigned int n_marks;
+	uint64_t written_at;
+	bool is_writing;
 };
 
-/* One member: a word for a column, and a sentence if something is wrong. */
+enum ctl_severity {
+	CTL_FAULT,		/* the default: fails raftctl health --strict */
+	CTL_OUTAGE,		/* this node cannot serve: fails raftctl health */
+	CTL_NOTE,		/* fails neither */
+};
+
+/* A verdict on one member: a word for a column, and a sentence if something is wrong. */
 struct ctl_health {
+	uint32_t node;
+	enum ctl_severity severity;
+	bool is_of_group;	/* the node suffers from the problem, but its own state is "ok" */
 	const char *word;
 	char why[CTL_WHY_LEN];
 	bool is_cause;		/* ctl_causes_print() lists it; others have their own status line */
@@ -230,6 +248,9 @@ struct ctl_health {
 void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64_t now);
 void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h);
 void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_health *h);
+unsigned int ctl_verdicts(const struct ctl_watch *w, struct ctl_health out[CTL_VERDICTS_MAX]);
+bool ctl_in_doubt(const struct ctl_watch *w, uint64_t watched_ns);
+const char *ctl_health_label(const struct ctl_health *h, char label[CTL_LABEL_LEN]);
 void ctl_why(const char *group);
 void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap);
 const char *ctl_quorum_full_note(const struct ctl_snapshot *snap);

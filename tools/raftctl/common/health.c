@@ -2,25 +2,19 @@
 /*
  * health.c - the diagnosis of each member, as far as this node can tell.
  *
- * top, status, wait-leader, the metrics and the recorded page all take their diagnosis from here.
+ * top, status, health, wait-leader, the metrics and recordings all take their verdicts from here.
  * The leader knows most.  Lag shows only over several looks; all durations are lower bounds, so a
  * late look raises no alarm.
  */
-#include "common.h"
+#include "health.h"
 
+#include <ctype.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 typedef unsigned long long ull;
-
-/* The kernel warns from here on, too: a leader steps down at four times as much. */
-static uint64_t slow_ns(const struct raft_ioc_status *st)
-{
-	return st->election_timeout_ms * RAFT_NS_PER_MS / 4;
-}
 
 static void mark_set(struct ctl_mark *m, const struct raft_ioc_peer *p, uint64_t last,
 		     uint64_t now)
@@ -48,6 +42,9 @@ void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64
 	if (st->term != w->snap.st.term)
 		n = 0;
 	memcpy(old, w->marks, sizeof(old));
+	if (w->snap.st.node_id && st->disk_writes != w->snap.st.disk_writes)
+		w->written_at = now;
+	w->is_writing = w->written_at && now - w->written_at < 4 * slow_ns(st);
 	w->snap = *snap;
 	w->n_marks = st->role == RAFT_ROLE_LEADER ? st->n_peers : 0;
 	for (i = 0; i < w->n_marks; i++) {
@@ -72,81 +69,15 @@ void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64
 	}
 }
 
-__attribute__((format(printf, 3, 4)))
-static void trouble(struct ctl_health *h, const char *word, const char *fmt, ...)
-{
-	va_list ap;
-
-	h->word = word;
-	va_start(ap, fmt);
-	vsnprintf(h->why, sizeof(h->why), fmt, ap);
-	va_end(ap);
-}
-
-/* The disk of this node, which it times itself. */
-static bool disk_slow(const struct raft_ioc_status *st, struct ctl_health *h)
-{
-	uint64_t ns = st->disk_busy_ns > slow_ns(st) ? st->disk_busy_ns : st->disk_last_ns;
-	char took[32];
-
-	if (ns <= slow_ns(st))
-		return false;
-	raft_duration_format(ns, took, sizeof(took));
-	trouble(h, "SLOW DISK", ns == st->disk_busy_ns ?
-		"its disk has not completed a write after %s" :
-		"its disk took %s for the last write", took);
-	return true;
-}
-
 static bool follows(const struct raft_ioc_status *st)
 {
 	return st->leader && st->role != RAFT_ROLE_LEADER;
-}
-
-/* @p is NULL for this node. */
-static bool is_disk_full(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
-{
-	if (p)
-		return p->flags & RAFT_PEER_DISK_FULL;
-	return snap->st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE;
-}
-
-/* Return the remedy for the full log of @p, or of this node if @p is NULL. */
-const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
-{
-	if (is_disk_full(snap, p))
-		return "free space on its file system, for a snapshot";
-	if (!p && !(snap->st.snapshot_flags & RAFT_SNAPSHOT_FILES))
-		return CTL_NO_SNAPSHOT_FILES;
-	/* Without a file that has the state, raftctl snapshot can only erase it. */
-	if (snap->st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
-		return "start its state machine for a snapshot, or use raftctl resize";
-	if (snap->st.retain_entries || snap->st.retain_bytes)
-		return p ? "raftctl resize there makes room" : "raftctl resize makes room";
-	return p ? "raftctl resize there makes room, or RetainEntries if no state machine exists" :
-		   "raftctl resize makes room, or RetainEntries if no state machine exists";
-}
-
-/* Return a sentence if too many other logs are full, or NULL.  A leader names them instead. */
-const char *ctl_quorum_full_note(const struct ctl_snapshot *snap)
-{
-	if (!(snap->st.state & RAFT_STATUS_QUORUM_FULL) || snap->st.state & RAFT_STATUS_FULL ||
-	    snap->st.role == RAFT_ROLE_LEADER)
-		return NULL;
-	return "the leader's log or too many others are full: see raftctl status on each node";
 }
 
 /* A node that has used up even its reserve cannot store a vote, and falls silent. */
 static bool logs_are_full(const struct ctl_snapshot *snap)
 {
 	return snap->st.state & (RAFT_STATUS_FULL | RAFT_STATUS_QUORUM_FULL);
-}
-
-static void disk_full(struct ctl_health *h)
-{
-	h->is_cause = true;
-	trouble(h, "DISK FULL",
-		"its last snapshot failed with no space left on device: free space there");
 }
 
 static void stalled(const struct ctl_snapshot *snap, struct ctl_health *h)
@@ -157,70 +88,12 @@ static void stalled(const struct ctl_snapshot *snap, struct ctl_health *h)
 				      "check its disk, and that large packets reach it");
 }
 
-/* Halfway through a key rotation, a member may reject this node's key, but not vice versa. */
-static bool is_deaf(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
+static void self_health(const struct ctl_watch *w, struct ctl_health *h)
 {
-	return p->cause == RAFT_CAUSE_DEAF && p->key == st->keys[0];
-}
+	struct ctl_health all[CTL_NODE_VERDICTS_MAX];
 
-static bool mute(const struct ctl_snapshot *snap, struct ctl_health *h)
-{
-	const struct raft_ioc_peer *leader = ctl_peer(snap, snap->st.leader);
-
-	if (!leader || !is_deaf(&snap->st, leader))
-		return false;
-	h->is_cause = true;
-	trouble(h, "MUTE",
-		"it hears the leader, but its replies are lost: may it send to UDP port %u of node %u?",
-		leader->port, leader->id);
-	return true;
-}
-
-/* A node of a working group is not to blame for a conflict with another member. */
-static bool has_own_alarm(const struct ctl_snapshot *snap)
-{
-	const struct raft_ioc_peer *other = ctl_peer(snap, snap->st.alarm_node);
-
-	return snap->st.alarm && !(snap->st.leader && other && other->alarm);
-}
-
-/* This node: it knows itself. */
-static void self_health(const struct ctl_snapshot *snap, struct ctl_health *h)
-{
-	const struct raft_ioc_status *st = &snap->st;
-	char voters[CTL_VOTERS_LEN] = "";
-
-	if (st->failed)
-		trouble(h, "FAILED", "it has stopped (%s%s%s) and keeps its data",
-			raft_failed_name(st->failed), st->error ? ": " : "",
-			st->error ? strerror(st->error) : "");
-	else if (has_own_alarm(snap))
-		trouble(h, "ALARM", "node %u %s: see raftctl status", st->alarm_node,
-			ctl_alarm_cause(st->alarm));
-	else if (st->dup_id_seen)
-		trouble(h, "ALARM", "another machine uses its node id: stop one of them");
-	else if (is_disk_full(snap, NULL))
-		disk_full(h);
-	else if (st->state & RAFT_STATUS_FULL)
-		trouble(h, "LOG FULL", "its log is full: %s", ctl_full_remedy(snap, NULL));
-	else if (disk_slow(st, h) || mute(snap, h))
-		return;
-	else if (st->state & RAFT_STATUS_LOST)
-		trouble(h, "LOST LOG", "it lost its log, or its vote, and waits for a leader");
-	else if (st->state & RAFT_STATUS_UNPROVEN)
-		trouble(h, "NEW LOG", "its log is new, and it waits for a leader");
-	else if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
-		trouble(h, "REFUSED",
-			"the leader's snapshot is empty: let a node with a state machine lead");
-	else if (st->reach)
-		trouble(h, "LACKS", "it lost entries up to %llu, and waits for a leader",
-			(ull)st->reach);
-	else if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
-		trouble(h, "DAMAGED", "its snapshot is damaged, and it waits for another one");
-	else if (!st->leader && ctl_has_moved(snap))
-		trouble(h, "MOVED", "it is not at its address in the log: see raftctl status");
-	else if (!st->leader && ctl_quorum(snap, voters, sizeof(voters)))
-		trouble(h, "NO LEADER", "it knows no leader: %s", voters);
+	if (ctl_node_verdicts(w, all) && !all[0].is_of_group)
+		*h = all[0];
 }
 
 /* What a leader can tell of a member that it hears. */
@@ -331,6 +204,17 @@ static void no_path(const struct ctl_snapshot *snap, const struct raft_ioc_peer 
 		n > 1 ? "s" : "", ids, p->port);
 }
 
+static void bad_link(const struct raft_ioc_peer *p, struct ctl_health *h)
+{
+	h->is_cause = true;
+	if (p->flags & RAFT_PEER_FLAPPING)
+		trouble(h, "FLAPPING",
+			"it has fallen silent three times or more within minutes: check its link, and whether its disk or machine pauses");
+	else
+		trouble(h, "LOSSY",
+			"many heartbeats get no reply: packets are lost in either direction, or its disk stalls; if all members are LOSSY, run raftctl transfer");
+}
+
 /**
  * ctl_health() - how a member is
  * @w: the group
@@ -343,11 +227,11 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 	const struct raft_ioc_status *st = &w->snap.st;
 	const struct raft_ioc_peer *p = &w->snap.peers[i];
 
-	h->word = "ok";
-	h->why[0] = 0;
-	h->is_cause = false;
+	*h = (struct ctl_health) { .node = p->id, .word = "ok" };
 	if (p->flags & RAFT_PEER_SELF)
-		self_health(&w->snap, h);
+		self_health(w, h);
+	else if (st->failed)
+		h->word = "-";	/* A failed node no longer listens. */
 	else if (p->alarm == RAFT_ALARM_HISTORY)
 		trouble(h, "OTHER HISTORY", "it has another history: see raftctl status");
 	else if (p->alarm)
@@ -361,6 +245,8 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		trouble(h, "LOST LOG", "its log is new, and it has not been admitted yet");
 	else if (!ctl_heard(&w->snap, p))
 		unreachable(&w->snap, p, h);
+	else if (p->flags & RAFT_PEER_DISK_BAD)
+		disk_bad(h);
 	else if (is_disk_full(&w->snap, p))
 		disk_full(h);
 	else if (p->flags & RAFT_PEER_FULL)
@@ -373,9 +259,11 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		stalled(&w->snap, h);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
 		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");
+	else if (p->flags & (RAFT_PEER_LOSSY | RAFT_PEER_FLAPPING))
+		bad_link(p, h);
 	else if (i < w->n_marks)
 		lag_health(w, i, h);
-	if (p->no_path_from && !*h->why)
+	if (p->no_path_from && !*h->why && !st->failed)
 		no_path(&w->snap, p, h);
 }
 
@@ -387,17 +275,57 @@ void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_
 	ctl_health(&once, i, h);
 }
 
+/**
+ * ctl_verdicts() - list every problem that this node sees
+ * @w: the group
+ * @out: the verdicts on this node, then at most one for each other member (out)
+ *
+ * Return: the number of verdicts.
+ */
+unsigned int ctl_verdicts(const struct ctl_watch *w, struct ctl_health out[CTL_VERDICTS_MAX])
+{
+	unsigned int i, n = ctl_node_verdicts(w, out);
+
+	for (i = 0; i < w->snap.st.n_peers; i++) {
+		const struct raft_ioc_peer *p = &w->snap.peers[i];
+
+		out[n] = (struct ctl_health) { .node = p->id };
+		if (!(p->flags & RAFT_PEER_SELF))
+			ctl_health(w, i, &out[n]);
+		else if (p->no_path_from && !w->snap.st.failed)
+			no_path(&w->snap, p, &out[n]);
+		n += !!*out[n].why;
+	}
+	return n;
+}
+
+/* Lag and repeated slow writes show only over time.  Is it too early to rule them out? */
+bool ctl_in_doubt(const struct ctl_watch *w, uint64_t watched_ns)
+{
+	return watched_ns < 2 * slow_ns(&w->snap.st);
+}
+
+/* Return the word of a verdict for programs, such as "other_key" for OTHER KEY. */
+const char *ctl_health_label(const struct ctl_health *h, char label[CTL_LABEL_LEN])
+{
+	unsigned int i;
+
+	for (i = 0; h->word[i] && i < CTL_LABEL_LEN - 1; i++)
+		label[i] = h->word[i] == ' ' ? '_' : tolower(h->word[i]);
+	label[i] = '\0';
+	return label;
+}
+
 /* Print the alarms, and why members cannot take part, as lines of the status. */
 void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap)
 {
-	struct ctl_health h;
-	unsigned int i;
+	const struct ctl_watch once = { .snap = *snap };
+	struct ctl_health all[CTL_VERDICTS_MAX], *h;
+	unsigned int n = ctl_verdicts(&once, all);
 
-	for (i = 0; i < snap->st.n_peers; i++) {
-		ctl_health_now(snap, i, &h);
-		if (h.is_cause)
-			fprintf(out, "  %-7s  node %u: %s\n", h.word, snap->peers[i].id, h.why);
-	}
+	for (h = all; h < all + n; h++)
+		if (h->is_cause)
+			fprintf(out, "  %-7s  node %u: %s\n", h->word, h->node, h->why);
 	ctl_moves_print(out, snap);
 	ctl_alarms_print(out, snap);
 }

@@ -48,6 +48,14 @@ bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 	return p->heard_ns < ASKS_WITHIN * st->election_timeout_ms * RAFT_NS_PER_MS;
 }
 
+/* A full, lagging voter replies to heartbeats, but cannot help to commit a new leader's no-op. */
+static bool stores_entries(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+{
+	if (p->flags & RAFT_PEER_SELF)
+		return !(snap->st.state & RAFT_STATUS_DISK_BAD);
+	return !(p->flags & (RAFT_PEER_STALLED | RAFT_PEER_DISK_BAD));
+}
+
 static struct ctl_majority count(const struct ctl_snapshot *snap, bool old)
 {
 	struct ctl_majority m = { };
@@ -57,7 +65,10 @@ static struct ctl_majority count(const struct ctl_snapshot *snap, bool old)
 		if (!votes(&snap->peers[i], old))
 			continue;
 		m.voters++;
-		m.heard += ctl_heard(snap, &snap->peers[i]);
+		if (!ctl_heard(snap, &snap->peers[i]))
+			continue;
+		m.heard++;
+		m.working += stores_entries(snap, &snap->peers[i]);
 	}
 	m.needed = m.voters / 2 + 1;
 	if (snap->st.start_flags & RAFT_START_BOOTSTRAP_ALL &&
@@ -179,6 +190,19 @@ bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 	}
 	count_print(snap, true, before, sizeof(before));
 	snprintf(buf, size, "%s; and of the old ones %s", now, before);
+	return true;
+}
+
+/* Describe the voters that the leader hears, but that count as failed.  False if there are none. */
+bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
+{
+	struct ctl_majority m;
+
+	ctl_majority(snap, &m);
+	if (snap->st.role != RAFT_ROLE_LEADER || m.working == m.heard)
+		return false;
+	snprintf(buf, size, "only %u of %u voters can store entries%s", m.working, m.voters,
+		 m.working == m.needed ? ": the group tolerates no further failure" : "");
 	return true;
 }
 

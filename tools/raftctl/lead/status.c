@@ -235,7 +235,8 @@ void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *servi
 	service->fit = self && self->flags & RAFT_PEER_FIT;
 	service->running = !lead_log_open(&l, snap->st.name) && !judge_service(&l).reason;
 	service->conflict = lead_log_current(&l) && *l.log.report.conflict;
-	service->owns_log = l.log.claim && !l.log.foreign && l.features & RAFT_FEATURE_FIT_RANK;
+	service->owns_log = (l.log.claim || snap->st.snapshot) && !l.log.foreign &&
+			    l.features & RAFT_FEATURE_FIT_RANK;
 	free(l.log.buf);
 	close(l.log.fd);
 }

@@ -7,7 +7,6 @@
  */
 #include "status.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -73,6 +72,9 @@ static const struct metric group_metrics[] = {
 	   VALUE_SET64, reach),
 	ST_ARG("log_lost", "1 while this node has lost its log or vote, and is not readmitted.",
 	       VALUE_FLAG, state, RAFT_STATUS_LOST),
+	ST_ARG("log_moved", "1 if the log file was deleted, or is no longer at its path.",
+	       VALUE_FLAG, state, RAFT_STATUS_LOG_DELETED | RAFT_STATUS_LOG_MOVED,
+	       RAFT_FEATURE_HEALTH),
 	ST("snapshot_index", "Last entry in the snapshot, 0 if there is none.", VALUE_U64,
 	   snapshot),
 	ST("snapshot_size_bytes", "Size of the snapshot.", VALUE_U64, snapshot_bytes),
@@ -104,6 +106,10 @@ static const struct metric group_metrics[] = {
 	   VALUE_NS, disk_max_ns, RAFT_FEATURE_KEYS),
 	ST("disk_running_write_seconds", "How long the write under way has taken so far.",
 	   VALUE_NS, disk_busy_ns, RAFT_FEATURE_KEYS),
+	ST_ARG("disk_stays_slow", "1 if writes have been slow for ten seconds or more.",
+	       VALUE_FLAG, state, RAFT_STATUS_DISK_SLOW, RAFT_FEATURE_HEALTH),
+	ST_ARG("disk_bad", "1 if a test of the idle disk has failed, or hangs.", VALUE_FLAG,
+	       state, RAFT_STATUS_DISK_BAD, RAFT_FEATURE_HEALTH),
 	ST("messages_received_total", "Messages that were taken.", VALUE_U64, msgs_in),
 	ST("messages_sent_total", "Messages that were sent.", VALUE_U64, msgs_out),
 	ST("datagrams_refused_total", "Datagrams that do not belong here.", VALUE_U64, msgs_bad),
@@ -128,6 +134,10 @@ static const struct metric peer_metrics[] = {
 		  RAFT_FEATURE_KEYS),
 	PEER("no_path", "1 if this member receives nothing from some other follower.", VALUE_SET,
 	     no_path_from, RAFT_FEATURE_LIVE_QUORUM),
+	PEER_FLAG("lossy", "1 if many heartbeats to this member get no reply.", RAFT_PEER_LOSSY,
+		  RAFT_FEATURE_HEALTH),
+	PEER_FLAG("flapping", "1 if this member keeps falling silent.", RAFT_PEER_FLAPPING,
+		  RAFT_FEATURE_HEALTH),
 	PEER_FLAG("gets_snapshot", "1 while this member gets a snapshot.", RAFT_PEER_SNAPSHOT),
 	PEER("rtt_seconds", "Smoothed round-trip time to this member.", VALUE_NS, rtt_ns,
 	     RAFT_FEATURE_CONGESTION),
@@ -232,12 +242,13 @@ static void voters_print(FILE *out, const struct groups *all)
 		{ "raft_voters", "Voters in the group." },
 		{ "raft_voters_heard", "Voters that the leader hears, itself included." },
 		{ "raft_voters_needed", "Voters that a leader needs to commit." },
+		{ "raft_voters_working", "Voters that are heard and can store entries." },
 	};
 	const struct ctl_snapshot *snap;
 	struct ctl_majority most;
 	unsigned int i;
 
-	for (i = 0; i < 3; i++) {
+	for (i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
 		head_print(out, texts[i][0], texts[i][1]);
 		for (snap = all->snap; snap < all->snap + all->n; snap++) {
 			if (snap->st.role != RAFT_ROLE_LEADER)
@@ -245,17 +256,18 @@ static void voters_print(FILE *out, const struct groups *all)
 			ctl_majority(snap, &most);
 			fprintf(out, "%s{group=\"%s\",node=\"%u\"} %u\n", texts[i][0],
 				snap->st.name, snap->st.node_id,
-				i == 0 ? most.voters : i == 1 ? most.heard : most.needed);
+				i == 0 ? most.voters : i == 1 ? most.heard :
+				i == 2 ? most.needed : most.working);
 		}
 	}
 }
 
-/* The states are the words of raftctl top, such as "other_key" for OTHER KEY. */
+/* The states are the words of raftctl top. */
 static void states_print(FILE *out, const struct ctl_snapshot *snap)
 {
+	char label[CTL_LABEL_LEN];
 	struct ctl_health h;
 	unsigned int i;
-	const char *c;
 
 	for (i = 0; i < snap->st.n_peers; i++) {
 		ctl_health_now(snap, i, &h);
@@ -263,9 +275,7 @@ static void states_print(FILE *out, const struct ctl_snapshot *snap)
 			continue;
 		fprintf(out, "raft_member_state{group=\"%s\",node=\"%u\",peer=\"%u\",state=\"",
 			snap->st.name, snap->st.node_id, snap->peers[i].id);
-		for (c = h.word; *c; c++)
-			fputc(*c == ' ' ? '_' : tolower(*c), out);
-		fputs("\"} 1\n", out);
+		fprintf(out, "%s\"} 1\n", ctl_health_label(&h, label));
 	}
 }
 
@@ -280,6 +290,20 @@ static void services_print(FILE *out, const struct metric *m, const struct group
 		fprintf(out, "%s{group=\"%s\",node=\"%u\"} ", m->name, all->snap[i].st.name,
 			all->snap[i].st.node_id);
 		value_print(out, m, &all->service[i]);
+	}
+}
+
+/* raft-backup@.service leaves this file after a failure, even if raftctl never ran. */
+static void backups_print(FILE *out, const struct groups *all)
+{
+	const struct ctl_snapshot *snap;
+	char path[PATH_MAX];
+
+	head_print(out, "raft_backup_failed", "1 if the last run of raft-backup@ has failed.");
+	for (snap = all->snap; snap < all->snap + all->n; snap++) {
+		snprintf(path, sizeof(path), "/run/raft/%s.backup-failed", snap->st.name);
+		fprintf(out, "raft_backup_failed{group=\"%s\",node=\"%u\"} %d\n", snap->st.name,
+			snap->st.node_id, !access(path, F_OK));
 	}
 }
 
@@ -359,6 +383,7 @@ static void metrics_print(FILE *out, const struct groups *all)
 		}
 	}
 	voters_print(out, all);
+	backups_print(out, all);
 	head_print(out, "raft_member_state", "1 for the state in which this node sees a member.");
 	for (snap = all->snap; snap < end; snap++)
 		states_print(out, snap);

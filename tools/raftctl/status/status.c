@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 static void head_print(FILE *out, const struct raft_ioc_status *st)
 {
@@ -104,7 +105,39 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 	struct ctl_service service;
 
 	ctl_service_look(snap, &service);
-	return service.owns_log;
+	if (service.exists || !snap->st.snapshot)
+		return service.owns_log;
+	/* A voter without a keeper knows of the service only from the other members' fitness. */
+	for (unsigned int i = 0; i < snap->st.n_peers; i++)
+		if (snap->peers[i].flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT))
+			return true;
+	return false;
+}
+
+/* An earlier compaction promises nothing: its retention limit may have ended with a restart. */
+static bool will_fill(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+
+	/* On an old module, a snapshot is the only sign of a state machine. */
+	if (st->snapshot && !(snap->features & RAFT_FEATURE_STATE_MACHINE))
+		return false;
+	return st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
+	       !st->coming && !st->retain_entries && !st->retain_bytes &&
+	       !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
+	       !(st->member_flags & RAFT_MEMBER_WITNESS) && !is_service_log(snap);
+}
+
+static void filling_print(FILE *out, const char *group)
+{
+	char path[PATH_MAX];
+
+	if (raft_conf_path(group, path, sizeof(path)) || access(path, F_OK))
+		strcpy(path, "the configuration file");
+	fprintf(out,
+		"  NOTE     the log will be full one day: raftctl resize, or set RetainEntries\n"
+		"           in %s on each node, and run raftctl sync\n"
+		"           (RetainEntries only if no node runs a state machine)\n", path);
 }
 
 /* A log that is full takes nothing more, and one that nobody cuts will be full one day. */
@@ -128,13 +161,8 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 		fprintf(out, "  FULL     commands wait, because %s\n", ctl_quorum_full_note(snap));
 	if (ctl_retention_note(snap))
 		fprintf(out, "  NOTE     retention: %s\n", ctl_retention_note(snap));
-	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
-	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
-	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
-	    !(st->member_flags & RAFT_MEMBER_WITNESS) && !is_service_log(snap))
-		fprintf(out,
-			"  NOTE     the log will be full one day: raftctl resize, or set RetainEntries\n"
-			"           (RetainEntries only if no node runs a state machine)\n");
+	if (will_fill(snap))
+		filling_print(out, st->name);
 }
 
 /* Who belongs to it, and what is under way. */
@@ -186,6 +214,8 @@ static void voters_print(FILE *out, const struct ctl_snapshot *snap)
 
 	if (ctl_voters(snap, text, sizeof(text)))
 		fprintf(out, "  voters   %s\n", text);
+	if (ctl_failed_voters(snap, text, sizeof(text)))
+		fprintf(out, "           %s\n", text);
 }
 
 static void reads_print(FILE *out, const struct raft_ioc_status *st)

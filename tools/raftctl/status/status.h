@@ -11,6 +11,7 @@
 extern const struct ctl_command ctl_showconf_command;
 extern const struct ctl_command ctl_status_command;
 extern const struct ctl_command ctl_top_command;
+extern const struct ctl_command ctl_health_command;
 extern const struct ctl_command ctl_events_command;
 extern const struct ctl_command ctl_metrics_command;
 extern const struct ctl_command ctl_record_command;

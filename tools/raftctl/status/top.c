@@ -134,19 +134,20 @@ static void why_put(struct top *t, uint32_t id, const char *why)
 static void members_put(struct top *t, const struct group *g)
 {
 	const struct ctl_snapshot *snap = &g->watch.snap;
-	struct ctl_health health[RAFT_NODES_MAX];
-	char path[CTL_PATH_LEN];
-	unsigned int i;
+	struct ctl_health state, verdicts[CTL_VERDICTS_MAX];
+	unsigned int i, n = ctl_verdicts(&g->watch, verdicts);
+	char path[CTL_PATH_LEN], voters[CTL_VOTERS_LEN];
 
 	put_line(t, CTL_PLAIN, "  %4s  %-12s %8s %9s  %-13s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
 		 "STATE", "ADDRESS");
 	for (i = 0; i < snap->st.n_peers; i++) {
-		ctl_health(&g->watch, i, &health[i]);
-		member_put(t, g, &snap->peers[i], &health[i]);
+		ctl_health(&g->watch, i, &state);
+		member_put(t, g, &snap->peers[i], &state);
 	}
-	for (i = 0; i < snap->st.n_peers; i++)
-		if (*health[i].why)
-			why_put(t, snap->peers[i].id, health[i].why);
+	for (i = 0; i < n; i++)
+		why_put(t, verdicts[i].node, verdicts[i].why);
+	if (ctl_failed_voters(snap, voters, sizeof(voters)))
+		put_line(t, CTL_BAD, "  %s", voters);
 	for (i = 0; i < snap->st.n_peers; i++)
 		if (ctl_path(&snap->peers[i], path))
 			put_line(t, CTL_PLAIN, "  to node %u: %s", snap->peers[i].id, path);

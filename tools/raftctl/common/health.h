@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * health.h - shared by the verdicts on this node (health_node.c) and on the others (health.c).
+ */
+#ifndef _RAFTCTL_HEALTH_H
+#define _RAFTCTL_HEALTH_H
+
+#include <stdarg.h>
+
+#include "common.h"
+
+unsigned int ctl_node_verdicts(const struct ctl_watch *w, struct ctl_health *out);
+
+/* The kernel warns from here on, too: a leader steps down at four times as much. */
+static inline uint64_t slow_ns(const struct raft_ioc_status *st)
+{
+	return st->election_timeout_ms * RAFT_NS_PER_MS / 4;
+}
+
+__attribute__((format(printf, 3, 4)))
+static inline void trouble(struct ctl_health *h, const char *word, const char *fmt, ...)
+{
+	va_list ap;
+
+	h->word = word;
+	va_start(ap, fmt);
+	vsnprintf(h->why, sizeof(h->why), fmt, ap);
+	va_end(ap);
+}
+
+/* @p is NULL for this node. */
+static inline bool is_disk_full(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+{
+	if (p)
+		return p->flags & RAFT_PEER_DISK_FULL;
+	return snap->st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE;
+}
+
+static inline void disk_full(struct ctl_health *h)
+{
+	h->is_cause = true;
+	trouble(h, "DISK FULL",
+		"its last snapshot failed with no space left on device: free space there");
+}
+
+static inline void disk_bad(struct ctl_health *h)
+{
+	h->is_cause = true;
+	trouble(h, "BAD DISK",
+		"its disk fails or hangs when read, or has become read-only: repair it before you stop another node");
+}
+
+/* Halfway through a key rotation, a member may reject this node's key, but not vice versa. */
+static inline bool is_deaf(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
+{
+	return p->cause == RAFT_CAUSE_DEAF && p->key == st->keys[0];
+}
+
+#endif /* _RAFTCTL_HEALTH_H */

@@ -1,0 +1,385 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * health.c - raftctl health: turns the verdicts of common/health.c into an exit code.
+ *
+ * A status can be an election timeout old, so the command also waits for fresh evidence that the
+ * group works.  A group is healthy as soon as it has this evidence and no verdict counts against
+ * it.  Each group has a thread, so that a sick group does not use up the time of the others.
+ */
+#include "status.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#define TIMEOUT_MS	5000
+#define POLL_MS		20
+#define EXIT_MS		50	/* of the timeout, kept for printing the answer */
+
+struct request {
+	bool strict;
+	bool json;
+	uint64_t deadline;
+	struct check *checks;
+	unsigned int n;
+};
+
+/* The check of one group. */
+struct check {
+	const struct request *request;
+	char name[RAFT_NAME_LEN];
+	pthread_t thread;
+	bool has_thread;
+	uint64_t began;
+	uint64_t elapsed;		/* from @began to just before the last status */
+	struct raft_ioc_status first;	/* the status at @began */
+	struct ctl_watch watch;
+	int barrier;			/* result of the last read barrier */
+	uint64_t barrier_term;		/* the term in which it ended */
+	struct ctl_health causes[CTL_VERDICTS_MAX + 1];
+	unsigned int n_causes;
+};
+
+__attribute__((format(printf, 4, 5)))
+static void cause_add(struct check *c, uint32_t node, const char *word, const char *fmt, ...)
+{
+	struct ctl_health *h = &c->causes[c->n_causes++];
+	va_list ap;
+
+	*h = (struct ctl_health) { .node = node, .word = word };
+	va_start(ap, fmt);
+	vsnprintf(h->why, sizeof(h->why), fmt, ap);
+	va_end(ap);
+}
+
+static uint32_t ms_left(const struct check *c)
+{
+	uint64_t now = raft_clock_ns();
+
+	return (MAX(c->request->deadline, now) - now) / RAFT_NS_PER_MS;
+}
+
+static bool is_witness(const struct raft_ioc_status *st)
+{
+	return st->member_flags & RAFT_MEMBER_WITNESS;
+}
+
+static bool has_read(const struct check *c)
+{
+	const struct raft_ioc_status *st = &c->watch.snap.st;
+
+	return !c->barrier && st->leader && st->term == c->barrier_term;
+}
+
+/* With a timeout below the heartbeat interval, the last heartbeat has to do. */
+static bool hears_leader(const struct check *c, bool is_last)
+{
+	const struct raft_ioc_status *st = &c->watch.snap.st;
+	const struct raft_ioc_peer *leader = ctl_peer(&c->watch.snap, st->leader);
+
+	return leader && (leader->heard_ns <= c->elapsed ||
+			  (is_last && leader->heard_ns <= 2 * st->heartbeat_ms * RAFT_NS_PER_MS));
+}
+
+/* A barrier needs only heartbeats, so it also completes in a group that can store nothing. */
+static bool commits(const struct check *c)
+{
+	const struct raft_ioc_status *st = &c->watch.snap.st;
+
+	return st->commit > c->first.commit ||
+	       (st->commit >= st->last && !st->pending && !st->transferring);
+}
+
+static void require_service(struct check *c, bool is_last)
+{
+	const struct raft_ioc_status *st = &c->watch.snap.st;
+
+	if (is_witness(st)) {
+		if (!hears_leader(c, is_last))
+			cause_add(c, st->node_id, "NO LEADER", "it does not hear the leader");
+	} else if (!has_read(c)) {
+		cause_add(c, st->node_id, "NO READ", "its read barrier did not complete: %s",
+			  c->barrier && c->barrier != -ETIMEDOUT ? strerror(-c->barrier) :
+			  "it is behind, or no quorum answers");
+	} else if (!commits(c)) {
+		cause_add(c, st->node_id, "NO COMMIT",
+			  "commands wait, and none has committed: see raftctl status on node %u",
+			  st->leader);
+	}
+}
+
+/* A voter that has just stopped or restarted has no verdict yet, but cannot replace another. */
+static void require_voters(struct check *c)
+{
+	const struct ctl_snapshot *snap = &c->watch.snap;
+	const struct raft_ioc_peer *p;
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (p->flags & RAFT_PEER_SELF)
+			continue;
+		/* Learners take no part in a barrier, so their next reply may be far off. */
+		if (p->heard_ns > c->elapsed && !(p->flags & RAFT_MEMBER_LEARNER))
+			cause_add(c, p->id, "SILENT", "it has not replied during this check");
+		else if (p->match < c->first.commit)
+			cause_add(c, p->id, "LAGS", "it has not caught up during this check");
+	}
+}
+
+static void judge(struct check *c, bool is_last)
+{
+	const struct raft_ioc_status *st = &c->watch.snap.st;
+	struct ctl_health verdicts[CTL_VERDICTS_MAX];
+	unsigned int i, n = ctl_verdicts(&c->watch, verdicts);
+
+	c->n_causes = 0;
+	for (i = 0; i < n; i++)
+		if (verdicts[i].severity == CTL_OUTAGE)
+			c->causes[c->n_causes++] = verdicts[i];
+	if (!c->n_causes)
+		require_service(c, is_last);
+	/* Without --strict, faults are listed only to explain an outage. */
+	if (!c->n_causes && !c->request->strict)
+		return;
+	for (i = 0; i < n; i++)
+		if (verdicts[i].severity == CTL_FAULT)
+			c->causes[c->n_causes++] = verdicts[i];
+	if (!c->n_causes && st->role == RAFT_ROLE_LEADER)
+		require_voters(c);
+}
+
+static int look(struct check *c, int fd)
+{
+	struct ctl_snapshot snap = { .features = raft_ioc_feature_bits(fd) };
+	uint64_t now = raft_clock_ns();
+	int err = raft_ioc_status(fd, &snap.st, snap.peers);
+
+	c->elapsed = now - c->began;
+	if (!err)
+		ctl_watch_look(&c->watch, &snap, now);
+	return err;
+}
+
+static int read_and_look(struct check *c, int fd)
+{
+	uint32_t ms = ms_left(c);
+	uint64_t index;
+	int err;
+
+	if (is_witness(&c->watch.snap.st) || has_read(c))
+		return look(c, fd);
+	/* A kernel timer can be late by an eighth of its length. */
+	c->barrier = raft_ioc_read(fd, 0, MAX(ms - ms / 8, 1), &index);
+	err = c->barrier == -ECANCELED ? c->barrier : look(c, fd);
+	c->barrier_term = c->watch.snap.st.term;
+	return err;
+}
+
+/* Look at the group until it is healthy, has failed for good, or the time is up. */
+static int observe(struct check *c, int fd)
+{
+	bool is_early, is_last;
+	int err;
+
+	c->began = raft_clock_ns();
+	c->barrier = -ETIMEDOUT;
+	err = look(c, fd);
+	if (err)
+		return err;
+	c->first = c->watch.snap.st;
+	for (;;) {
+		err = read_and_look(c, fd);
+		if (err)
+			return err;
+		is_last = ms_left(c) <= POLL_MS || c->watch.snap.st.failed;
+		judge(c, is_last);
+		is_early = c->request->strict && ctl_in_doubt(&c->watch, c->elapsed);
+		if (is_last || (!c->n_causes && !is_early))
+			return 0;
+		usleep(POLL_MS * 1000);
+	}
+}
+
+static void *check_run(void *arg)
+{
+	struct check *c = arg;
+	int fd = raft_ioc_open(O_RDONLY), err;
+
+	if (fd < 0) {
+		cause_add(c, 0, "NO DEVICE", RAFT_DEVICE ": %s; see raftctl status", strerror(-fd));
+		return NULL;
+	}
+	err = raft_ioc_attach(fd, c->name) ?: observe(c, fd);
+	close(fd);
+	if (!err)
+		return NULL;
+	c->n_causes = 0;
+	if (err == -ENODEV || err == -ECANCELED)
+		cause_add(c, 0, "STOPPED", "no such group runs here: see raftctl status");
+	else
+		cause_add(c, 0, "NO STATUS", "%s", strerror(-err));
+	return NULL;
+}
+
+static void json_print(const struct check *c)
+{
+	const struct ctl_health *h;
+	char label[CTL_LABEL_LEN];
+	struct raft_json j;
+
+	raft_json_init(&j, stdout);
+	raft_json_open(&j, NULL, '{');
+	raft_json_str(&j, "name", c->name);
+	raft_json_bool(&j, "healthy", !c->n_causes);
+	raft_json_open(&j, "causes", '[');
+	for (h = c->causes; h < c->causes + c->n_causes; h++) {
+		raft_json_open(&j, NULL, '{');
+		raft_json_str(&j, "state", ctl_health_label(h, label));
+		raft_json_u64(&j, "node", h->node);
+		raft_json_str(&j, "text", h->why);
+		raft_json_close(&j, '}');
+	}
+	raft_json_close(&j, ']');
+	raft_json_close(&j, '}');
+	raft_json_end(&j);
+}
+
+static void text_print(const struct check *c)
+{
+	const struct raft_ioc_status *st = &c->watch.snap.st;
+	const struct ctl_health *h;
+
+	if (!c->n_causes)
+		printf("%s: healthy\n", c->name);
+	if (!c->n_causes && c->request->strict && st->role != RAFT_ROLE_LEADER)
+		ctl_warn("%s: only the leader, node %u, knows the health of the other members",
+			 c->name, st->leader);
+	for (h = c->causes; h < c->causes + c->n_causes; h++) {
+		printf("%s%s%s: ", c->name, *c->name ? ": " : "", h->word);
+		if (h->node)
+			printf("node %u: ", h->node);
+		puts(h->why);
+	}
+}
+
+static int check_report(const struct check *c)
+{
+	if (c->request->json)
+		json_print(c);
+	else
+		text_print(c);
+	return c->n_causes ? CTL_FAILED : CTL_OK;
+}
+
+static int checks_run(struct request *r)
+{
+	struct check *c, none = { .request = r };
+	int code = CTL_OK;
+
+	if (!r->n) {
+		cause_add(&none, 0, "NO GROUP", "found no running or configured group");
+		return check_report(&none);
+	}
+	for (c = r->checks + 1; c < r->checks + r->n; c++)
+		c->has_thread = !pthread_create(&c->thread, NULL, check_run, c);
+	for (c = r->checks; c < r->checks + r->n; c++) {
+		if (c->has_thread)
+			pthread_join(c->thread, NULL);
+		else
+			check_run(c);
+		code = check_report(c) ?: code;
+	}
+	return code;
+}
+
+static int check_add(const char *name, void *arg)
+{
+	struct request *r = arg;
+	struct check *c;
+
+	for (unsigned int i = 0; i < r->n; i++)
+		if (!strcmp(r->checks[i].name, name))
+			return CTL_OK;
+	c = realloc(r->checks, (r->n + 1) * sizeof(*c));
+	if (!c) {
+		ctl_warn("out of memory");
+		return CTL_FAILED;
+	}
+	r->checks = c;
+	c += r->n++;
+	*c = (struct check) { .request = r };
+	snprintf(c->name, sizeof(c->name), "%s", name);
+	return CTL_OK;
+}
+
+static int checks_add_all(struct request *r)
+{
+	int code = ctl_each_group(check_add, r);
+	struct dirent **list = NULL;
+	int i, n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
+	char name[RAFT_NAME_LEN];
+
+	if (n < 0 && errno != ENOENT) {
+		ctl_warn(RAFT_CONF_DIR ": %s: name the group to check", strerror(errno));
+		return CTL_FAILED;
+	}
+	for (i = 0; i < n; i++) {
+		raft_conf_name(list[i]->d_name, name);
+		code = check_add(name, r) ?: code;
+		free(list[i]);
+	}
+	free(list);
+	return code;
+}
+
+static int health_run(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ "strict", no_argument, NULL, 's' },
+		{ "json", no_argument, NULL, 'j' },
+		{ "timeout", required_argument, NULL, 't' },
+		{ }
+	};
+	const char *group = NULL;
+	uint32_t ms = TIMEOUT_MS;
+	struct request r = { };
+	int c, code;
+
+	while ((c = ctl_getopt(argc, argv, "g:jt:", options)) != -1) {
+		if (c == 'g')
+			group = optarg;
+		else if (c == 's')
+			r.strict = true;
+		else if (c == 'j')
+			r.json = true;
+		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &ms))
+			return CTL_USAGE;
+	}
+	if (ctl_group_arg(argc, argv, &group))
+		return CTL_USAGE;
+	if (group && !raft_name_valid(group))
+		return ctl_usage("\"%s\" is not a valid group name", group);
+	r.deadline = raft_clock_ns() + (ms - MIN(ms / 10, EXIT_MS)) * RAFT_NS_PER_MS;
+	code = group ? check_add(group, &r) : checks_add_all(&r);
+	code = checks_run(&r) ?: code;
+	free(r.checks);
+	return code ? CTL_FAILED : CTL_OK;
+}
+
+const struct ctl_command ctl_health_command = {
+	.name = "health",
+	.run = health_run,
+	.args = "[NAME] [--strict] [--json] [--timeout T]",
+	.help = "exit with 0 if this node serves reads and commands",
+	.options =
+		"-g, --group NAME    the group; default all running and configured groups\n"
+		"--strict            also fail for each problem that top shows on this node\n"
+		"-j, --json          an object per group and line\n"
+		"-t, --timeout T     how long to wait for good health, default 5s\n",
+};
