@@ -72,6 +72,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} keeps retransmitting to node {{ $labels.peer }}: check both links, and run raftctl transfer if all its paths are lossy"
+      - alert: RaftHeartbeatsLost
+        expr: raft_peer_lossy == 1 and max_over_time(raft_peer_active[2m]) == 1
+        for: 9m
+        labels: {severity: warning}
+        annotations:
+          summary: "Many heartbeats from node {{ $labels.node }} of {{ $labels.group }} to node {{ $labels.peer }} get no reply: check both links and that member's disk"
+      # The second condition catches repeated restarts, and works with older modules.
+      - alert: RaftMemberFlapping
+        expr: raft_peer_flapping == 1 or changes(raft_peer_active[15m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.group }} keeps falling silent: check its link, and whether its disk pauses or its machine restarts"
       - alert: RaftMemberLags
         expr: >-
           raft_peer_match_index < ignoring (peer) group_left ()
@@ -81,7 +93,9 @@ groups:
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} lacks entries that are a minute old: its disk or the network is slow"
       - alert: RaftOneFailureLeft
-        expr: raft_voters_heard < raft_voters and raft_voters_heard == raft_voters_needed
+        expr: >-
+          (raft_voters_working < raft_voters and raft_voters_working == raft_voters_needed)
+          or (raft_voters_heard < raft_voters and raft_voters_heard == raft_voters_needed)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -93,6 +107,32 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A write to the log of node {{ $labels.node }} of {{ $labels.group }} took {{ $value | humanizeDuration }}: a leader may step down"
+      - alert: RaftLeaderDiskSlow
+        expr: raft_disk_stays_slow == 1 and raft_leader == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of node {{ $labels.node }}, the leader of {{ $labels.group }}, stays slow: run raftctl transfer, then check the disk"
+      # The leader reports it too, because a machine with a dead disk may not store its metrics.
+      - alert: RaftDiskBad
+        expr: >-
+          label_replace(raft_disk_bad == 1, "peer", "$1", "node", "(.*)")
+          or max without (state) (raft_member_state{state="bad_disk"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of node {{ $labels.peer }} of {{ $labels.group }} fails, hangs or is read-only: repair it before you stop another node"
+      - alert: RaftLogMoved
+        expr: raft_log_moved == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is no longer at its path: see raftctl status there before it restarts"
+      - alert: RaftBackupFailed
+        expr: raft_backup_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled backup of {{ $labels.group }} on node {{ $labels.node }} has failed: see journalctl -u raft-backup@{{ $labels.group }}"
       - alert: RaftLogFull
         expr: raft_log_full == 1
         labels: {severity: critical}
