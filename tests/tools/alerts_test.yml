@@ -24,6 +24,15 @@ tests:
           - exp_labels: {severity: warning, group: demo, node: 1}
             exp_annotations: {summary: 'If one more voter of demo fails, nothing is committed any more'}
       - {eval_time: 1m, alertname: RaftMemberSilent, exp_alerts: []}
+  - name: one member reboots once, and another keeps restarting
+    interval: 15s
+    input_series:
+      - {series: 'raft_peer_active{group="demo",node="1",peer="2"}', values: '1x4 0x12 1x22'}
+      - {series: 'raft_peer_active{group="demo",node="1",peer="3"}', values: '1x8 0 1x8 0 1x8 0 1x10'}
+    promql_expr_test:
+      - expr: count by (peer) (ALERTS{alertname="RaftMemberFlapping"})
+        eval_time: 10m
+        exp_samples: [{labels: '{peer="3"}', value: 1}]
   - name: a node that a partition leaves alone
     interval: 15s
     input_series:

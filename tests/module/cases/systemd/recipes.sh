@@ -100,6 +100,20 @@ t_recipe_timers() {
 }
 t "the confined units take backups and metrics, also into a user's directory" t_recipe_timers 1
 
+t_recipe_backup_fails() {
+	demo 1
+	ctl() { at "$1" 'systemctl start raft-metrics; cat /var/lib/prometheus/node-exporter/raft.prom'; }
+	scrape 1
+	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]' Environment=DIRECTORY=/etc/raft/demo.conf
+	refused 1 failed systemd_on 1 'systemctl start raft-backup@demo'
+	alert_fires 1 RaftBackupFailed group=demo
+	is "$(at 1 'stat -c %a /run/raft')" 755 "the mode of the directory that keepers share"
+	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]'
+	at 1 'systemctl start raft-backup@demo'
+	alert_quiet 1 RaftBackupFailed
+}
+t "a failed scheduled backup alerts until one succeeds" t_recipe_backup_fails 1
+
 t_recipe_leader_target() {
 	local i
 	demo 2
@@ -165,6 +179,7 @@ t_recipe_etcd_upgrade() {
 	echo "OPTIONS=\"$(printed use/etcd-operate --password-file)\"" | at 1 'cat >/etc/default/raft-etcd'
 	at 1 'systemctl restart raft-etcd@demo'
 	etcd_answers 'user name is empty'
+	follow 1 releases 'raftctl health --strict'
 	# The lab's module is not installed, so modprobe would not find it.
 	example Documentation/releases.rst 'Rolling upgrade' 1 >"$TMP/upgrade"
 	at 1 "$(sed "/^make/d; /^rmmod/a insmod $RAFT_KO" "$TMP/upgrade")"

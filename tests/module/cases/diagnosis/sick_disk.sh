@@ -1,0 +1,135 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# sick_disk.sh - a dead, slow or full disk is reported, and a busy one is not.
+# machine: um
+
+# reload TARGET...: gives the device t1, of 16 MiB, another table.
+reload() { dmsetup load t1 --table "0 32768 $*"; dmsetup resume --nolockfs t1; }
+repair() { reload linear "$(the_disk)" 0; }
+# Below 50 ms, dm-delay polls in a busy loop, which stops simulated time.
+delay_writes() { reload delay "$(the_disk)" 0 0 "$(the_disk)" 0 "$1" "$(the_disk)" 0 0; }
+
+# on_t1 PATH LEADER [KEY=VALUE...]: a group of three, in which node 1 has its log at PATH.
+on_t1() {
+	RAFT_LOG=$1 raft_conf g 3 "Snapshots=$TMP/snap%n" "${@:3}"
+	raft_up g 1
+	raft_conf g 3 "${@:3}"
+	raft_up g 2 3
+	raft_wait_leader g 1 2 3
+	until_true ctl "$2" transfer g "$2"
+	passes "$2" --strict --timeout 60s
+	scrape 1 2
+}
+
+# The first probe of an idle disk comes after ten minutes.
+# shellcheck disable=SC2034 # lib.sh reads it
+TEST_LIMIT=2000
+
+t_idle_disk_dies() {
+	local writes
+	part t1 0 16
+	mkfs.ext4 -q /dev/mapper/t1
+	mkdir -p /mnt/t1
+	mount -o errors=remount-ro,strictatime /dev/mapper/t1 /mnt/t1
+	RAFT_ET=10s on_t1 /mnt/t1/log 2
+	sleep 3
+	sync
+	writes=$(raft_get g 1 disk_writes)
+	reload error
+	sleep 660
+	top_says 1 1 'BAD DISK'
+	klog_gets 'failed its periodic test'
+	unhealthy 2 1 'BAD DISK' --strict --timeout 100ms
+	alert_fires 2 RaftDiskBad peer=1
+	status_says 2 'only 2 of 3 voters can store entries'
+	repair
+	passes 2 --strict --timeout 30s
+	is "$(raft_get g 1 disk_writes)" "$writes" "the writes of an idle node"
+	ctl 1 propose -g g survived
+	sleep 3
+	passes 1
+}
+t "an idle node reports its dead disk, and survives the fault" t_idle_disk_dies
+
+t_idle_disk_hangs() {
+	part t1 0 16
+	RAFT_ET=10s RAFT_LOG=/dev/mapper/t1 cluster g 1
+	sleep 700
+	passes 1 --strict
+	scrape 1
+	dmsetup suspend --noflush --nolockfs t1
+	trap 'dmsetup resume t1' EXIT
+	for _ in {1..12}; do sleep 30; ! status_has 1 'BAD DISK' || break; done
+	unhealthy 1 1 'BAD DISK'
+	alert_fires 1 RaftDiskBad peer=1
+	dmsetup resume t1
+	passes 1 --strict
+}
+t "an idle disk is healthy until it hangs" t_idle_disk_hangs 1
+
+t_failed_blames_nobody() {
+	part t1 0 16
+	on_t1 /dev/mapper/t1 1
+	reload error
+	ctl 2 propose -g g fails
+	sleep 10
+	unhealthy 1 1 'FAILED'
+	is "$(wc -l <"$TMP/health")" 1 "the number of causes"
+	! { ctl 1 status g; ctl 1 top g; } | grep -E 'firewall|SILENT' || fail "the network is blamed"
+	pull 2
+	status_says 2 'node 3: .*firewall'
+}
+t "a node with a failed disk does not blame the firewall" t_failed_blames_nobody
+
+write_for() { ns 2 "$RAFT_TOOLS/raft-bench" propose -g g -T "$@" >/dev/null; }
+
+t_leader_disk_slow() {
+	part t1 0 16
+	RAFT_ET=1s on_t1 /dev/mapper/t1 1
+	# This disk is never idle, but each write is quick enough.
+	delay_writes 60
+	write_for 20 -r 50
+	passes 1 --strict --timeout 1s
+	alert_quiet 1 RaftLeaderDiskSlow
+	delay_writes 400
+	ctl 1 propose -g g once
+	sleep 5
+	top_says 1 1 'SLOW DISK'
+	passes 1 --strict --timeout 1s
+	delay_writes 200
+	write_for 25 -r 10
+	diagnosed 1 1 'SLOW DISK' 'run raftctl transfer'
+	alert_fires 1 RaftLeaderDiskSlow node=1
+	unhealthy 1 1 'SLOW DISK' --strict --timeout 1s
+	passes 1
+	ctl 1 transfer g 2
+	alert_quiet 1 RaftLeaderDiskSlow
+	repair
+	until_true ctl 1 transfer g 1
+	passes 1 --strict --timeout 40s
+}
+t "a leader's disk that stays slow is reported; one old slow write fails no check" t_leader_disk_slow
+
+t_full_voter_counts() {
+	raft_conf g 3 -s 1M
+	raft_up g 3
+	raft_conf g 3 -s 4M
+	raft_up g 1 2
+	until_true ctl 1 transfer g 1
+	passes 1 --strict
+	scrape 1
+	large 1 propose g a 15 100000
+	status_says 1 'only 2 of 3 voters can store entries: the group tolerates no further failure'
+	top_says 1 3 'LOG FULL'
+	grep 'no further failure' "$TMP/page"
+	alert_fires 1 RaftOneFailureLeft
+	unhealthy 1 3 'LOG FULL' --strict --timeout 1s
+	passes 1
+	ctl 3 set g RetainEntries=1
+	passes 1 --strict --timeout 30s
+	large 1 propose g b 15 100000
+	passes 1 --strict
+	alert_quiet 1 RaftOneFailureLeft
+}
+t "a full, lagging voter counts as failed, and one that compacts does not" t_full_voter_counts
