@@ -139,9 +139,12 @@ int ctl_getopt(int argc, char **argv, const char *brief, const struct option *op
 /* systemd.c */
 #define CTL_SYSTEMCTL_ARGS	256	/* including the final NULL */
 #define CTL_SYSTEMCTL_TEXT	16384
+/* raft-lead@.service creates this file when an operator stops the keeper, but not its group. */
+#define CTL_MAINTENANCE		"/run/raft/%s.maintenance"
 char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT]);
 char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT]);
 bool ctl_systemd_runs(void);
+bool ctl_systemctl_unit(const char *name, const char *verb, const char *unit, const char *option);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
 bool ctl_unit_is_enabled(const char *name);
 void ctl_unit_start(const char *name);

@@ -22,9 +22,6 @@
 #define NOTICE_S	15
 #define POLL_US		5000
 
-/* raft-lead@.service creates this file when an operator stops the keeper, but not its group. */
-#define MAINTENANCE	"/run/raft/%s.maintenance"
-
 /* The unit runs in systemd's network namespace, so it cannot manage a group in any other. */
 bool ctl_systemd_runs(void)
 {
@@ -129,11 +126,10 @@ static unsigned int stop_timeout_s(const char *unit)
 	return seconds;
 }
 
-/* Run "systemctl @verb PREFIX@NAME".  Returns false without systemd, or after a warning. */
-bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
+/* Act on a @unit of the group @name.  Returns false without systemd, or after a warning. */
+bool ctl_systemctl_unit(const char *name, const char *verb, const char *unit, const char *option)
 {
-	char unit[NAME_MAX];
-	const char *args[3] = { verb, unit_name(prefix, name, unit), NULL };
+	const char *args[4] = { verb, unit, option, NULL };
 
 	if (!ctl_systemd_runs())
 		return false;
@@ -142,6 +138,14 @@ bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
 	ctl_warn("%s: systemctl %s %s failed: run it again after fixing the cause", name, verb,
 		 unit);
 	return false;
+}
+
+/* The same for the unit PREFIX@NAME.service, without an option. */
+bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
+{
+	char unit[NAME_MAX];
+
+	return ctl_systemctl_unit(name, verb, unit_name(prefix, name, unit), NULL);
 }
 
 /* Does systemd run here, and start the group at boot? */
@@ -220,7 +224,7 @@ void ctl_unit_start(const char *name)
 
 	if (!ctl_systemd_runs() || runs_in(unit) || systemctl(is_active, QUERY_S, -1))
 		return;
-	snprintf(marker, sizeof(marker), MAINTENANCE, name);
+	snprintf(marker, sizeof(marker), CTL_MAINTENANCE, name);
 	if (!systemctl(start, ADOPT_S, -1))
 		ctl_warn("%s: the node runs, but systemctl start %s failed: run it again after fixing the cause",
 			 name, unit);
