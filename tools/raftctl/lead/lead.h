@@ -7,6 +7,7 @@
 
 #include "../common/common.h"
 
+#define LEAD_RUN_DIR		"/run/raft"
 #define LEAD_RETENTION_ADVICE	"if no program needs its old commands, set RetainEntries"
 
 extern const struct ctl_command ctl_lead_command;
@@ -28,6 +29,11 @@ struct ctl_service {
 	uint32_t conflict;
 	uint64_t starts;
 };
+
+/* absence.c - the checks print their errors, and return an exit code. */
+int ctl_service_stuck_check(const char *name, uint32_t id);
+int ctl_service_exclude(const char *name, uint32_t id, int *lock);
+void ctl_service_forget(const char *name, uint32_t id);
 
 /* address.c */
 bool ctl_address_floats(const struct raft_ioc_member *m, const char *interface);

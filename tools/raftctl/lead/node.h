@@ -21,7 +21,6 @@
 
 #include "lead.h"
 
-#define LEAD_RUN_DIR		"/run/raft"
 #define LEAD_TEXT_MAX		256
 #define LEAD_LINE_MAX		160	/* the kernel does not compact longer lines */
 #define LEAD_NOT_STARTED	(-1)	/* in place of a wait status: fork() has failed */
