@@ -28,6 +28,7 @@ static const struct ctl_command *const commands[] = {
 	&ctl_create_command,
 	&ctl_token_command,
 	&ctl_join_command,
+	&ctl_leave_command,
 	&ctl_up_command,
 	&ctl_down_command,
 	&ctl_start_command,
@@ -86,6 +87,7 @@ static const struct ctl_command *command_find(const char *name)
 static const char * const synonyms[][2] = {
 	{ "add", "member add" },
 	{ "cat", "tail" },
+	{ "delete", "leave" },
 	{ "init", "create" },
 	{ "leader", "show leader" },
 	{ "list", "status" },

@@ -74,6 +74,7 @@ story_spared() {
 	is "$(ctl 1 lead g --status)" "node 1, token $token, fence armed" "--status"
 	refused 1 'fence of a service is armed' ctl 1 down g
 	refused 1 'fence of a service is armed' ctl 1 resize "$RAFT_DIR/g.conf" 9M --force
+	refused 1 'fence of a service is armed' on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft; raftctl leave g --force"
 	sleep 10
 	is "$(now_runs)" "$token 1" "the service after a refused stop"
 	ctl 1 transfer g 2 >/dev/null

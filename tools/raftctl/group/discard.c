@@ -1,47 +1,94 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * discard.c - names the files that the operator must move away to discard a node.
+ * discard.c - finds the files of a node that is to be discarded, and advises raftctl leave.
  *
  * A pattern such as NAME.* would also take the saved service, raft-etcd's password, and the files
  * of a group whose name begins with NAME and a dot.
  */
 #include "group.h"
 
+#include <dirent.h>
+#include <libgen.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-static void file_print(const char *path)
+/* Set the node id, if @conf has none.  It stays 0 if no [Peer] is or was this machine. */
+void ctl_discard_find_node(struct raft_conf *conf)
 {
-	struct stat st;
+	unsigned int here = raft_conf_here(conf, 0);
+	struct ctl_place place;
 
-	if (!stat(path, &st) && S_ISREG(st.st_mode))
-		fprintf(stderr, " %s", path);
+	if (!conf->node && ctl_place_read_own(conf, &place) &&
+	    (!place.left || place.group_id == conf->group_id))
+		conf->node = place.node;
+	if (!conf->node && here < conf->n_peers)
+		conf->node = conf->peers[here].id;
 }
 
-static void named_print(const char *folder, const char *name, const char *suffix)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s%s", folder, name, suffix);
-	file_print(path);
-}
-
-/* A file that cannot be read leaves the default paths in @conf. */
-static void conf_load(struct raft_conf *conf, const char *name, const char *file)
+/* Load as much of @file as is valid, without a message. */
+void ctl_discard_load(struct raft_conf *conf, const char *name, const char *file)
 {
 	FILE *quiet = fopen("/dev/null", "we");
-	struct ctl_place place;
 	char *text;
 
-	if (raft_conf_load_as(conf, name, file, 0, &text, quiet ?: stderr))
-		raft_conf_init(conf, name);
-	if (!conf->node && ctl_place_read_own(conf, &place))
-		conf->node = place.node;
-	raft_conf_node(conf, quiet ?: stderr);
+	raft_conf_init(conf, name);
+	raft_conf_load_as(conf, name, file, 0, &text, quiet ?: stderr);
+	ctl_discard_find_node(conf);
 	free(text);
 	if (quiet)
 		fclose(quiet);
+}
+
+static bool group_uses(const char *name, const char *path)
+{
+	char file[PATH_MAX], keys[PATH_MAX];
+	struct node_storage storage;
+	struct raft_conf conf;
+
+	raft_conf_path(name, file, sizeof(file));
+	ctl_discard_load(&conf, name, file);
+	storage_find(&conf, &storage);
+	for (size_t i = 0; i < ARRAY_SIZE(storage.path); i++)
+		if (ctl_is_same_file(storage.path[i], path))
+			return true;
+	return *conf.keys && !raft_conf_keys(&conf, conf.node, keys, sizeof(keys)) &&
+	       ctl_is_same_file(keys, path);
+}
+
+/* Is @path the key, the log or a snapshot of a configured group other than @name? */
+bool ctl_discard_is_shared(const char *name, const char *path)
+{
+	struct dirent **list = NULL;
+	int n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
+	char other[RAFT_NAME_LEN];
+	bool shared = false;
+
+	for (int i = 0; i < n; i++) {
+		raft_conf_name(list[i]->d_name, other);
+		shared = shared || (strcmp(other, name) && group_uses(other, path));
+		free(list[i]);
+	}
+	free(list);
+	return shared;
+}
+
+/* Has this machine left the group @name?  If so, @place tells as which node. */
+bool ctl_discard_is_noted(const char *name, struct ctl_place *place)
+{
+	struct raft_conf conf;
+
+	raft_conf_init(&conf, name);
+	return ctl_place_read_own(&conf, place) && place->left;
+}
+
+static void file_print(const char *name, const char *path)
+{
+	struct stat st;
+
+	if (!stat(path, &st) && S_ISREG(st.st_mode) && !ctl_discard_is_shared(name, path))
+		fprintf(stderr, " %s", path);
 }
 
 /* Tell how to discard the node of group @name that the configuration @file describes. */
@@ -54,30 +101,44 @@ void ctl_discard_advise(const char *name, const char *file)
 	struct raft_conf conf;
 	char path[PATH_MAX];
 
-	conf_load(&conf, name, file);
+	ctl_discard_load(&conf, name, file);
 	if (storage_find(&conf, &storage))
 		return;
 	fflush(stdout);
-	fprintf(stderr, "raftctl: %s: to discard this node, %smove these files away:", name,
-		ctl_group_runs(name) ? "stop it, and " : "");
-	for (size_t i = 0; i < ARRAY_SIZE(in_conf_dir); i++)
-		named_print(RAFT_CONF_DIR, name, in_conf_dir[i]);
+	fprintf(stderr, "raftctl: %s: to discard this node, ", name);
+	/* raftctl leave knows only the groups of /etc/raft. */
+	if (ctl_is_same_file(dirname(strcpy(path, file)), RAFT_CONF_DIR))
+		fprintf(stderr, "run raftctl leave --force %s%s, which moves",
+			*name == '-' ? "-- " : "", name);
+	else
+		fputs(ctl_group_runs(name) ? "stop it, and move" : "move", stderr);
+	fputs(" these files away:", stderr);
+	for (size_t i = 0; i < ARRAY_SIZE(in_conf_dir); i++) {
+		snprintf(path, sizeof(path), RAFT_CONF_DIR "/%s%s", name, in_conf_dir[i]);
+		file_print(name, path);
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(storage.path); i++)
-		file_print(storage.path[i]);
+		file_print(name, storage.path[i]);
 	if (!ctl_state_path(name, ".place", path))
-		file_print(path);
+		file_print(name, path);
 	if (!ctl_overrides_path(&conf, path))
-		file_print(path);
+		file_print(name, path);
 	putc('\n', stderr);
 	if (device_is_written(storage.path[0]))
 		ctl_warn("%s: then erase its log: " DEVICE_ERASE, name, storage.path[0]);
 }
 
-/* Fail if an interrupted recovery has moved the node's files, and may have to put them back. */
+/* Fail if an interrupted leave or recovery has yet to move files from or to the node's paths. */
 int ctl_recovery_check(const char *name)
 {
 	char marker[PATH_MAX];
 
+	snprintf(marker, sizeof(marker), RAFT_CONF_DIR "/%s.leaving", name);
+	if (!access(marker, F_OK)) {
+		ctl_warn("%s: this node has not finished leaving: repeat raftctl leave %s", name,
+			 name);
+		return CTL_FAILED;
+	}
 	snprintf(marker, sizeof(marker), RAFT_CONF_DIR "/%s.recovering", name);
 	if (access(marker, F_OK))
 		return CTL_OK;

@@ -35,6 +35,7 @@ extern const struct ctl_command ctl_genkey_command;
  * @incarnation: that start, 0 if not known
  * @commit: the commit index at the stop, 0 if not known
  * @stamp: ctl_place_stamp() of the log at the stop, 0 if the log had left its path
+ * @left: when raftctl leave gave the node up, in seconds since 1970, or 0
  * @only_in_conf: /var/lib/raft has no copy of this note
  */
 struct ctl_place {
@@ -44,11 +45,15 @@ struct ctl_place {
 	uint64_t incarnation;
 	uint64_t commit;
 	uint64_t stamp;
+	uint64_t left;
 	bool only_in_conf;
 };
 
+#define CTL_PLACE_TEXT	(PATH_MAX + 192)
+
 int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
+void ctl_place_format(const struct ctl_place *place, char text[CTL_PLACE_TEXT]);
 void ctl_place_store(const char *name, const struct ctl_place *place);
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
 uint64_t ctl_place_stamp(const char *log);
@@ -73,6 +78,10 @@ enum last_log_use {
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use);
 
 /* discard.c */
+void ctl_discard_find_node(struct raft_conf *conf);
+void ctl_discard_load(struct raft_conf *conf, const char *name, const char *file);
+bool ctl_discard_is_shared(const char *name, const char *path);
+bool ctl_discard_is_noted(const char *name, struct ctl_place *place);
 void ctl_discard_advise(const char *name, const char *file);
 int ctl_recovery_check(const char *name);
 

@@ -22,6 +22,8 @@ enum finding {
 	BEHIND,		/* The log lacks some of the noted log's contents. */
 	SUPERSEDED,	/* The node last ran with another log, which cannot be read. */
 	EARLY_COPY,	/* The log lacks entries that the node had when it stopped. */
+	DISCARDED,	/* The node has left, and a new log could begin its group anew. */
+	LEAVING,	/* The node has left, but its current log is still there. */
 };
 
 /* Without Node, the id follows from the address, and two machines may have traded theirs. */
@@ -97,14 +99,12 @@ static bool is_early_copy(const struct ctl_place *place, const struct raft_conf 
 	       last_index(&s) < place->commit;
 }
 
-/* The note of the node's last start is returned in @place. */
-static enum finding compare(const struct raft_conf *conf, const char *log, struct ctl_place *place)
+static enum finding compare(const struct raft_conf *conf, const char *log,
+			    const struct ctl_place *place)
 {
 	struct raft_disk_scan own, noted;
 	bool has_second;
 
-	if (!ctl_place_read_own(conf, place))
-		return CURRENT;
 	/* The note is left from an earlier group of this name. */
 	if (place->group_id && place->group_id != conf->group_id &&
 	    !ctl_identity_at(place->log, conf->group_id, conf->node))
@@ -137,6 +137,18 @@ static enum finding compare(const struct raft_conf *conf, const char *log, struc
 	return is_early_copy(place, conf, log) ? EARLY_COPY : CURRENT;
 }
 
+/* The note of the node's last start is returned in @place. */
+static enum finding examine(const struct raft_conf *conf, const char *log, struct ctl_place *place)
+{
+	if (!ctl_place_read_own(conf, place))
+		return CURRENT;
+	if (!place->left)
+		return compare(conf, log, place);
+	if (is_missing(log))
+		return conf->n_peers && place->group_id == conf->group_id ? DISCARDED : CURRENT;
+	return ctl_place_is_of(place, conf) ? compare(conf, log, place) ?: LEAVING : CURRENT;
+}
+
 static void finding_print(enum finding found, const struct raft_conf *conf, const char *log,
 			  const struct ctl_place *place)
 {
@@ -145,6 +157,12 @@ static void finding_print(enum finding found, const struct raft_conf *conf, cons
 	if (found == OTHER_NODE)
 		ctl_warn("%s: this machine last ran as node %u, with %s, but would now be node %u.  If addresses have changed, run raftctl renumber %s ID=ADDRESS... on each machine, with this one as node %u",
 			 name, place->node, place->log, conf->node, name, place->node);
+	else if (found == DISCARDED)
+		ctl_warn("%s: this machine has left the group, and a new log could begin a second group with the same Id.  To return, use raftctl join.  For a new group, choose a new Id",
+			 name);
+	else if (found == LEAVING)
+		ctl_warn("%s: this node was leaving the group: finish with raftctl leave %s, or start it all the same with raftctl up %s",
+			 name, name, name);
 	else if (found == MISSING)
 		ctl_warn("%s: its log was in %s and is not there: is the file system mounted?",
 			 name, place->log);
@@ -171,6 +189,9 @@ static void override_print(enum finding found, const struct raft_conf *conf, con
 	if (use == LAST_LOG_READ) {
 		if (found == BEHIND || found == SUPERSEDED || found == EARLY_COPY)
 			ctl_warn("%s: to use that log all the same, add --log %s", name, log);
+	} else if (found == DISCARDED) {
+		ctl_warn("%s: only if all nodes have left can the same Id begin anew: raftctl up %s --log %s",
+			 name, name, log);
 	} else if (found == MISSING) {
 		ctl_warn("%s: if it is lost for good, the node has to begin with a new log: raftctl up %s",
 			 name, name);
@@ -197,6 +218,8 @@ static bool is_acceptable(enum finding found, const struct raft_conf *conf, enum
 	switch (found) {
 	case OTHER_NODE:
 		return use == LAST_LOG_AS_NODE;
+	case LEAVING:
+		return use != LAST_LOG_START;
 	case MISSING:
 	case BESIDE_EMPTY:
 		return may_create;
@@ -212,7 +235,7 @@ static bool is_acceptable(enum finding found, const struct raft_conf *conf, enum
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use)
 {
 	struct ctl_place place;
-	enum finding found = compare(conf, log, &place);
+	enum finding found = examine(conf, log, &place);
 
 	if (!is_acceptable(found, conf, use)) {
 		finding_print(found, conf, log, &place);

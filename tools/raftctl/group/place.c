@@ -59,6 +59,8 @@ static bool place_load(enum copy copy, const char *name, struct ctl_place *place
 		place->incarnation = 0;
 	if (fscanf(f, " commit %" SCNu64 " stamp %" SCNu64, &place->commit, &place->stamp) < 1)
 		place->commit = 0;
+	if (fscanf(f, " left %" SCNu64, &place->left) != 1)
+		place->left = 0;
 	fclose(f);
 	place->log[found ? strcspn(place->log, "\n") : 0] = '\0';
 	return found;
@@ -72,6 +74,8 @@ static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
 	if (!place_load(IN_CONF, name, &other) || (node && other.node && other.node != node))
 		return found;
 	if (!found || (place->incarnation && other.incarnation > place->incarnation))
+		*place = other;
+	if (other.left > place->left && other.incarnation >= place->incarnation)
 		*place = other;
 	if (other.incarnation == place->incarnation && other.commit > place->commit) {
 		place->commit = other.commit;
@@ -87,17 +91,24 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 	return place_read(conf->name, conf->node, place);
 }
 
-static void place_store(const char *name, const struct ctl_place *place, bool warn)
+void ctl_place_format(const struct ctl_place *place, char text[CTL_PLACE_TEXT])
 {
-	char path[PATH_MAX], text[PATH_MAX + 192];
-	enum copy copy;
-	int ret;
-
-	snprintf(text, sizeof(text), "%s\ngroup 0x%016jx node %u incarnation %ju\n", place->log,
+	snprintf(text, CTL_PLACE_TEXT, "%s\ngroup 0x%016jx node %u incarnation %ju\n", place->log,
 		 (uintmax_t)place->group_id, place->node, (uintmax_t)place->incarnation);
 	if (place->commit)
 		sprintf(text + strlen(text), "commit %ju stamp %ju\n", (uintmax_t)place->commit,
 			(uintmax_t)place->stamp);
+	if (place->left)
+		sprintf(text + strlen(text), "left %ju\n", (uintmax_t)place->left);
+}
+
+static void place_store(const char *name, const struct ctl_place *place, bool warn)
+{
+	char path[PATH_MAX], text[CTL_PLACE_TEXT];
+	enum copy copy;
+	int ret;
+
+	ctl_place_format(place, text);
 	for (copy = IN_STATE; copy < COPIES; copy++) {
 		if (path_in(copy, name, ".place", path))
 			continue;

@@ -10,6 +10,7 @@
 #include <sodium.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define KEY_TEXT	sodium_base64_ENCODED_LEN(RAFT_KEY_BYTES, sodium_base64_VARIANT_ORIGINAL)
@@ -78,6 +79,18 @@ int setup_file_write(const char *path, const char *text, mode_t mode)
 	int err = replace_file(path, text, mode, 0);
 
 	return err ? setup_error(path, -err) : CTL_OK;
+}
+
+/* Rename a file durably, but never over another file. */
+int setup_move(const char *from, const char *to)
+{
+	struct stat st;
+	int error = !lstat(to, &st) ? EEXIST :
+		    rename(from, to) ? errno : -raft_logfile_dir_sync(to);
+
+	if (error)
+		ctl_warn("cannot rename %s to %s: %s", from, to, strerror(error));
+	return error ? CTL_FAILED : CTL_OK;
 }
 
 int setup_keys_write(const char *path, const struct raft_keyring *ring)

@@ -188,6 +188,9 @@ static void node_undo(const struct join *j, const struct join_node *n)
 	if (!join_node_discard(n))
 		return;
 	join_node_enable_undo(n);
+	/* The start has replaced the note of raftctl leave. */
+	if (n->place.left)
+		ctl_place_store(n->conf.name, &n->place);
 	if (j->text && !strcmp(j->path, n->path))
 		setup_file_write(n->path, j->text, 0644);
 	else
@@ -289,6 +292,7 @@ static int node_add(struct join *j, struct join_node *n, const char *text)
 	const struct ctl_up_options up = { .module = j->args.up.module };
 	int code;
 
+	ctl_place_read_own(&n->conf, &n->place);
 	code = join_node_keys(j, n) ?: setup_file_write(n->path, text, 0644) ?:
 	       node_make_way(j, n, &up) ?: ctl_up_conf(&n->conf, &up);
 	if (!code) {

@@ -22,15 +22,6 @@ static bool exists(const char *path)
 	return !lstat(path, &st);
 }
 
-static int move(const char *from, const char *to)
-{
-	int error = exists(to) ? EEXIST : rename(from, to) ? errno : -raft_logfile_dir_sync(to);
-
-	if (error)
-		ctl_warn("cannot rename %s to %s: %s", from, to, strerror(error));
-	return error ? CTL_FAILED : CTL_OK;
-}
-
 static int aside_path(const char *path, uint64_t group_id, char aside[PATH_MAX])
 {
 	if (snprintf(aside, PATH_MAX, "%s.old-%016jx", path, (uintmax_t)group_id) >= PATH_MAX)
@@ -54,9 +45,9 @@ static int paths_find(struct retirement *t, const struct raft_conf *conf)
 static int move_back(const struct retirement *t)
 {
 	for (int i = 0; i < 3; i++)
-		if (exists(t->aside.path[i]) && move(t->aside.path[i], t->files.path[i]))
+		if (exists(t->aside.path[i]) && setup_move(t->aside.path[i], t->files.path[i]))
 			return CTL_FAILED;
-	return move(t->marker, t->conf);
+	return setup_move(t->marker, t->conf);
 }
 
 static bool runs_alone(const char *name)
@@ -77,7 +68,7 @@ static int attempt_examine(struct retirement *t, const char *name)
 	}
 	/* The token may be undelivered.  A group that has grown or stopped is recovered anew. */
 	t->resumed = exists(t->draft) && runs_alone(name);
-	return t->resumed ? CTL_OK : move(t->marker, t->conf_aside);
+	return t->resumed ? CTL_OK : setup_move(t->marker, t->conf_aside);
 }
 
 static int conf_load(struct retirement *t, struct raft_conf *conf, const char *name,
@@ -140,10 +131,10 @@ int retire_begin(const struct retirement *t)
 		return CTL_OK;
 	/* An interrupted create may have left the old group's draft. */
 	unlink(t->draft);
-	code = move(t->conf, t->marker);
+	code = setup_move(t->conf, t->marker);
 	for (int i = 0; !code && i < 3; i++)
 		if (exists(t->files.path[i]))
-			code = move(t->files.path[i], t->aside.path[i]);
+			code = setup_move(t->files.path[i], t->aside.path[i]);
 	return code;
 }
 
@@ -154,7 +145,7 @@ int retire_end(const struct retirement *t, int code)
 		return code;
 	if (exists(t->draft) || (code && move_back(t)))
 		ctl_warn("the recovery is unfinished: repeat the command");
-	else if (!code && !move(t->marker, t->conf_aside))
+	else if (!code && !setup_move(t->marker, t->conf_aside))
 		ctl_warn("the old configuration, log and snapshots now end in %s",
 			 strrchr(t->conf_aside, '.'));
 	return code;

@@ -15,6 +15,7 @@
 extern const struct ctl_command ctl_create_command;
 extern const struct ctl_command ctl_token_command;
 extern const struct ctl_command ctl_join_command;
+extern const struct ctl_command ctl_leave_command;
 extern const struct ctl_command ctl_renumber_command;
 extern const struct ctl_command ctl_checkconf_command;
 extern const struct ctl_command ctl_resize_command;
@@ -66,6 +67,7 @@ sigset_t setup_signals_block(void);
 void setup_lock_directory(const char *file);
 const char *setup_path(const char *name, const char *suffix, char path[PATH_MAX]);
 int setup_file_write(const char *path, const char *text, mode_t mode);
+int setup_move(const char *from, const char *to);
 int setup_keys_write(const char *path, const struct raft_keyring *ring);
 
 /**

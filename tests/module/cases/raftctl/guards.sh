@@ -197,8 +197,8 @@ t_guard_voter() {
 	for command in "remove g 2" "demote g 1" "change g 2=learner"; do
 		refused 1 'node 3 .*cannot store entries' on 2 member "$command"
 	done
-	all_refuse 1 1 'too few voters' "resize g 5M"
-	all_refuse 2 1 'too few voters' "resize g 5M" "renumber g 2=10.77.0.2:7001"
+	all_refuse 1 1 'too few voters' "resize g 5M" "leave g"
+	all_refuse 2 1 'too few voters' "resize g 5M" "renumber g 2=10.77.0.2:7001" "leave g"
 	ctl 2 propose works
 	# A join waits for another change only while that can end.
 	refused 3 UNKNOWN ctl 1 member remove g 2 --force --timeout 1s

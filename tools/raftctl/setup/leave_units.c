@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * leave_units.c - stops the services of a leaving node, and disables its units.
+ */
+#include "leave.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../lead/lead.h"
+
+enum unit { KEEPER, ETCD, BACKUP_TIMER, BACKUP, WAITER, NODE, UNITS };
+
+struct unit_state {
+	bool runs;	/* It is active, starting or stopping. */
+	bool failed;
+	bool enabled;
+};
+
+static const char *unit_name(const struct leave *l, enum unit u, char name[NAME_MAX])
+{
+	static const char *const prefixes[UNITS] = {
+		"raft-lead", "raft-etcd", "raft-backup", "raft-backup", "raft-wait-leader", "raft",
+	};
+
+	snprintf(name, NAME_MAX, "%s@%s.%s", prefixes[u], l->name,
+		 u == BACKUP_TIMER ? "timer" : "service");
+	return name;
+}
+
+/* Returns false if the state is unknown.  Without systemd, no unit runs or is enabled. */
+static bool unit_look(const char *unit, struct unit_state *state)
+{
+	const char *args[4] = { "show", unit, "--property=ActiveState,UnitFileState", NULL };
+	char text[CTL_SYSTEMCTL_TEXT];
+
+	*state = (struct unit_state){ };
+	if (!ctl_systemd_runs())
+		return true;
+	if (!strstr(ctl_systemctl_output(args, text), "ActiveState=")) {
+		ctl_warn("systemctl show %s failed, so that unit may still run", unit);
+		return false;
+	}
+	state->failed = strstr(text, "ActiveState=failed");
+	state->runs = !state->failed && !strstr(text, "ActiveState=inactive");
+	state->enabled = strstr(text, "UnitFileState=enabled");
+	return true;
+}
+
+/* This file tells a repeated command that a killed one has stopped @unit. */
+static const char *marker_path(const char *unit, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, LEAD_RUN_DIR "/%s.stopped", unit);
+	return path;
+}
+
+static int service_stop(const struct leave *l, enum unit u)
+{
+	char unit[NAME_MAX], marker[PATH_MAX];
+	struct unit_state state;
+
+	if (!unit_look(unit_name(l, u, unit), &state))
+		return CTL_FAILED;
+	if (!state.runs)
+		return CTL_OK;
+	mkdir(LEAD_RUN_DIR, 0755);
+	marker_path(unit, marker);
+	if (setup_file_write(marker, "", 0600) || !ctl_systemctl_unit(l->name, "stop", unit, NULL))
+		return CTL_FAILED;
+	printf("Stopped %s.\n", unit);
+	return CTL_OK;
+}
+
+static int fence_check(const struct leave *l)
+{
+	if (l->fd >= 0 && raft_ioc_fence_token(l->fd))
+		return ctl_fail(RAFT_OP_STOP, -EBUSY, l->name, NULL);
+	return CTL_OK;
+}
+
+int leave_services_stop(struct leave *l)
+{
+	return ctl_service_stuck_check(l->name, l->conf.node) ?: service_stop(l, KEEPER) ?:
+	       fence_check(l) ?: ctl_service_exclude(l->name, l->conf.node, &l->keeper_lock) ?:
+	       service_stop(l, ETCD);
+}
+
+/* Do not wait for the start: a keeper is not ready until a stuck service has ended. */
+void leave_services_restart(struct leave *l)
+{
+	char unit[NAME_MAX], marker[PATH_MAX];
+
+	if (l->keeper_lock >= 0)
+		close(l->keeper_lock);
+	for (enum unit u = KEEPER; u <= ETCD; u++) {
+		marker_path(unit_name(l, u, unit), marker);
+		if (access(marker, F_OK) ||
+		    !ctl_systemctl_unit(l->name, "start", unit, "--no-block"))
+			continue;
+		unlink(marker);
+		printf("Restarting %s.\n", unit);
+	}
+}
+
+static bool unit_disable(const struct leave *l, const char *unit)
+{
+	struct unit_state state;
+
+	if (!unit_look(unit, &state))
+		return false;
+	if (state.runs &&
+	    (!ctl_systemctl_unit(l->name, "stop", unit, NULL) || !unit_look(unit, &state)))
+		return false;
+	if (state.failed && !ctl_systemctl_unit(l->name, "reset-failed", unit, NULL))
+		return false;
+	if (!state.enabled)
+		return true;
+	/* Print this first, because a repeated command cannot tell that the unit was enabled. */
+	printf("Disabling a unit. To use it again: systemctl enable --now %s\n", unit);
+	fflush(stdout);
+	return ctl_systemctl_unit(l->name, "disable", unit, NULL);
+}
+
+int leave_units_disable(const struct leave *l)
+{
+	char unit[NAME_MAX], marker[PATH_MAX];
+
+	for (enum unit u = KEEPER; u < UNITS; u++) {
+		unlink(marker_path(unit_name(l, u, unit), marker));
+		if (!unit_disable(l, unit))
+			return CTL_FAILED;
+	}
+	ctl_service_forget(l->name, l->conf.node);
+	return CTL_OK;
+}
