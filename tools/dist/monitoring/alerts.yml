@@ -20,7 +20,7 @@ groups:
       - alert: RaftGroupStopped
         expr: >-
           max without (group_id) (raft_group_up) == 0
-          or (last_over_time(raft_member[1h]) == 1 unless raft_member)
+          or (last_over_time(raft_member[1h]) == 1 unless ignoring (node) raft_member)
         for: 5m
         labels: {severity: warning}
         annotations:

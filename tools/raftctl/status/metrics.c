@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -362,6 +363,24 @@ static void configured_print(FILE *out, const struct groups *all)
 	free(list);
 }
 
+/* If raft_member vanished when a node leaves, RaftGroupStopped would report a stopped node. */
+static void left_print(FILE *out, const struct groups *all)
+{
+	struct ctl_place place;
+	glob_t notes = { };
+
+	glob(RAFT_CONF_DIR "/*.place", 0, NULL, &notes);
+	for (size_t i = 0; i < notes.gl_pathc; i++) {
+		char *name = strrchr(notes.gl_pathv[i], '/') + 1;
+
+		*strrchr(name, '.') = '\0';
+		if (raft_name_valid(name) && !group_runs(all, name) &&
+		    ctl_discard_is_noted(name, &place))
+			fprintf(out, "raft_member{group=\"%s\",node=\"%u\"} 0\n", name, place.node);
+	}
+	globfree(&notes);
+}
+
 static void metrics_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap, *end = all->snap + all->n;
@@ -381,6 +400,8 @@ static void metrics_print(FILE *out, const struct groups *all)
 				snap->st.node_id);
 			value_print(out, m, &snap->st);
 		}
+		if (!strcmp(m->name, "raft_member"))
+			left_print(out, all);
 	}
 	voters_print(out, all);
 	backups_print(out, all);
