@@ -66,7 +66,6 @@ t_guide_playbook() {
 		playbook
 		is "$(raft_log demo $i)" old "the log of the reinstalled machine $i"
 	done
-	raft_down demo 1 2 3
 	for i in 1 2 3; do discard $i; done
 	playbook
 	ctl 2 propose new
@@ -99,10 +98,9 @@ t_guide_recover_peers() {
 	on_machine 2 "raftctl recover demo --create --yes-i-lost-the-majority" >"$TMP/token"
 	# The slip: the configuration stays.
 	on_machine 1 "rm /var/lib/raft/demo.*; raftctl up demo"
-	refused 1 'files away: /etc/raft/demo.conf' on_machine 1 "raftctl join demo 10.77.0.2"
-	raft_down demo 1
+	refused 1 'run raftctl leave --force demo' on_machine 1 "raftctl join demo 10.77.0.2"
 	for i in 1 3; do
-		discard $i || :
+		discard $i
 		on_machine $i "raftctl join demo 10.77.0.2 <$TMP/token"
 		is "$(raft_log demo $i)" kept "the log of machine $i"
 	done
@@ -208,7 +206,7 @@ t_guide_repairs() {
 	etcd_up 2
 	for i in 1 3; do
 		command="$(sed -n "s/^node$i# //p" "$TMP/shown") <$TMP/token"
-		refused 2 'away' on_machine $i "$command"
+		refused 2 'raftctl leave' on_machine $i "$command"
 		on_machine $i "$(example $pages/recovery.rst "Start from scratch" 1); $command"
 		etcd_up $i
 	done
