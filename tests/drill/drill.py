@@ -272,7 +272,7 @@ class Drill:
         """If it repeats an unfinished attempt, resumes has the traces from before that."""
         leader, before = self.leader(), traces(m)
         members = leader.members() if leader and not is_changing(leader) else None
-        has_data = m.holds and members and m.node() in members
+        has_data = m.holds and members and m.node() in members and " leave " not in line
         is_hand_written = before.get("/etc/raft/demo.conf", "").startswith("[Group]")
         result = m.run(line)
         self.disturb()

@@ -19,7 +19,7 @@ from setups import DEVICE, endpoint
 
 SHARED = "/run/drill"       # the working directory, on all machines
 HUNG = 124                  # the status of a command that ran out of time, as from timeout(1)
-BYSTANDERS = ("demo.eu.", "demo.password")      # files that are no part of the node
+BYSTANDERS = ("demo.eu.", "demo.password", "demo.left-")    # files that are no part of the node
 FULL_LOG = 32768            # bytes of room
 LOOP_CLR_FD = 0x4c01
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -263,7 +263,8 @@ class Machine:
         return [path for folder in folders or (self.etc, self.lib)
                 for name in sorted(os.listdir(folder)) if not name.startswith(BYSTANDERS)
                 for path in (self.files(f"{folder}/{name}") if name == "snapshots"
-                             else [f"{folder}/{name}"])]
+                             else [f"{folder}/{name}"])
+                if not (name == "demo.place" and "\nleft " in read(path))]
 
     def is_device_written(self):
         if not self.device:

@@ -85,6 +85,7 @@ class Workload:
     weight = 1          # its share of the seeds
     programs = ()       # targets for make
     log_size = "1M"     # at least
+    writes_through_daemon = True
 
     def __init_subclass__(cls):
         WORKLOADS[cls.name] = cls
@@ -102,6 +103,10 @@ class Workload:
     def stop(self, m):
         """The node has stopped, or is about to."""
         m.kill_daemons()
+
+    def has_keeper(self, m):
+        """Does raftctl lead run on this machine?"""
+        return False
 
     def write(self, m, value):
         """Store a unique word through this full node.  Return whether that was acknowledged."""

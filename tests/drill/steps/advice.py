@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 """The remedies that messages and the status name, carried out as printed."""
-import re
-
 from plugin import advice, require, skip_unless
+from steps.leave import leave_on
 from steps.setup import join_through
 
 
@@ -13,15 +12,10 @@ def move_file_away(d, m, match):
 
 
 @advice(r"(?s)(was removed from the group|If it is the token's|If you do not need its data)"
-        r".*?(?:files away:|move) (/etc/[^\n]*)")
+        r".*?(raftctl leave --force demo)")
 def discard_node(d, m, match):
     skip_unless("removed" in match[1] or m not in d.nodes())
-    d.stop(m)
-    m.run("rm -f " + " ".join(re.findall(r"/[^\s,]+", match[2])))
-    if erase := re.search(r"blkdiscard [^\n]*", match.string):
-        m.run(erase[0])
-    d.script.empty(m.state)
-    m.is_copy, m.holds = False, 0
+    leave_on(d, m, match[2], must=True)
 
 
 @advice(r"[Tt]o begin with a new log: (raftctl up demo)")

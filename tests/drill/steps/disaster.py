@@ -5,6 +5,7 @@ from pathlib import Path
 
 from plugin import INTERRUPTIONS, exemption, require, skip_unless, step
 from setups import DEVICE
+from steps.leave import discard
 from steps.setup import begin_beside, has_new_group, join_through
 
 RECOVER = "raftctl recover demo --create --yes-i-lost-the-majority"
@@ -46,7 +47,7 @@ def regroup(d, first, acked):
     keeps_files = others and d.slip("step left out")
     for m in others[:2]:
         if not keeps_files:
-            d.wipe(m)
+            discard(d, m)
         join_through(d, m, first, must=not keeps_files and d.is_calm())
 
 
@@ -60,7 +61,7 @@ def small_size(d):
 
 def restore_on(d, m, name):
     stop_all(d)
-    d.wipe(m)
+    discard(d, m)
     line = restore_line(d, m, name)
     if (size := small_size(d)) or m.is_full:
         d.command(m, line + size, lambda: has_new_group(d, m))

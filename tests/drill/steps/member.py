@@ -11,6 +11,15 @@ SLIPS = INTERRUPTIONS + ("wrong machine",)
 ID_SLIPS = SLIPS + ("neighbouring id",) * 4
 
 
+def faults_settle(d):
+    """Give the leader time to detect the faults that make it refuse a change."""
+    nodes = d.in_step().values()
+    if any(a in nodes and b in nodes for a, b in d.blocked):
+        d.settle_paths()
+    elif d.narrow or any(x.is_log_full() for x in d.running()):
+        d.disturb(STALL_DETECTION)
+
+
 def change(d, verb, items, roles, valid=False):
     """Run a member command that gives nodes these roles.  The role None is a removal."""
     def done():
@@ -20,11 +29,7 @@ def change(d, verb, items, roles, valid=False):
                                   for i, role in roles.items())
 
     m = d.where(d.servers() or d.machines)
-    nodes = d.in_step().values()
-    if any(a in nodes and b in nodes for a, b in d.blocked):
-        d.settle_paths()
-    elif d.narrow or any(x.is_log_full() for x in d.running()):
-        d.disturb(STALL_DETECTION)
+    faults_settle(d)
     return d.command(m, f"raftctl member {verb} demo --timeout 5s {items}", done, calls=4,
                      must=valid and d.is_calm() and d.is_member(m))
 

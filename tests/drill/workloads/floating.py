@@ -116,6 +116,10 @@ class Floating(Log):
         self.keepers.pop(m, None)
         self.frozen.discard(m)
 
+    def has_keeper(self, m):
+        return m in self.keepers and not os.waitid(os.P_PID, self.keepers[m],
+                                                   os.WEXITED | os.WNOHANG | os.WNOWAIT)
+
     def resume_disk(self, m):
         if name := self.hung.pop(m, None):
             self.d.script.run(f"rm disk.{m.number} && dmsetup resume {name} && "

@@ -9,6 +9,7 @@ from plugin import Workload, require, step
 class Log(Workload):
     name = "log"
     weight = 5
+    writes_through_daemon = False
 
     def __init__(self, d):
         super().__init__(d)
