@@ -132,6 +132,8 @@ int leave_units_disable(const struct leave *l)
 		if (!unit_disable(l, unit))
 			return CTL_FAILED;
 	}
+	snprintf(marker, sizeof(marker), "/run/raft/%s.backup-failed", l->name);
+	unlink(marker);
 	ctl_service_forget(l->name, l->conf.node);
 	return CTL_OK;
 }

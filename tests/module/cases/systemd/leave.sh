@@ -48,7 +48,7 @@ t_unit_leave_refused() {
 	unit_is 1 inactive raft-lead@demo
 	is_member 1
 	at 1 'systemctl stop own raft@demo; rm /var/lib/raft/demo.log; ! systemctl start raft@demo'
-	at 1 'raftctl leave demo --force'
+	at 1 '! systemctl start raft-backup@demo; raftctl leave demo --force; test ! -e /run/raft/demo.backup-failed'
 	no_unit_remains 1
 	restart_machine 1
 	sleep 5
