@@ -24,6 +24,7 @@ rejects "drill: an endless command" 'rule 2: .* never ends' broken 'create*' 'sl
 rejects "drill: a lost quorum" 'rule 3: .* took the quorum' \
 	broken 'transfer*' 'for n in /run/netns/n*; do nsenter --net=$n real down demo; done; exit 3'
 rejects "drill: a false success" 'rule 4: .* not true' broken 'join*' :
+rejects "drill: a false health" 'rule 4: health and a client disagree' broken 'health*' 'echo sick; exit 1'
 rejects "drill: useless advice" 'rule 5: .* leads nowhere' broken 'transfer*' 'echo "/run/x: move it away"; exit 1'
 rejects "drill: no way back" 'rule 6: .* reboot' broken '*--boot' 'exit 1'
 rejects "drill: a repeated index" 'rule 7: index' \
