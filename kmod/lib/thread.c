@@ -11,6 +11,7 @@
 #include <linux/completion.h>
 #include <linux/errno.h>
 #include <linux/hash.h>
+#include <linux/ioprio.h>
 #include <linux/kthread.h>
 #include <linux/moduleparam.h>
 #include <linux/rcupdate.h>
@@ -56,6 +57,10 @@ static const struct kernel_param_ops priority_ops = { .set = priority_set, .get 
 module_param_cb(priority, &priority_ops, &priority, 0444);
 MODULE_PARM_DESC(priority, "SCHED_FIFO priority of the module's threads, 1 to 99 (default 99)");
 
+static bool realtime_io;
+module_param(realtime_io, bool, 0644);
+MODULE_PARM_DESC(realtime_io, "nodes started from now on write their logs in the real-time I/O class (default N)");
+
 /**
  * raft_thread_set_realtime - run a thread at the module's SCHED_FIFO priority
  * @task: the thread
@@ -76,6 +81,40 @@ void raft_thread_set_realtime(struct task_struct *task)
 
 	/* Fails only for an invalid priority. */
 	WARN_ON_ONCE(sched_setattr_nocheck(task, &attr));
+}
+
+struct io_class_work {
+	struct kthread_work work;
+	int err;
+};
+
+static void set_own_io_class(struct kthread_work *work)
+{
+	int ioprio = READ_ONCE(realtime_io) ? IOPRIO_PRIO_VALUE(IOPRIO_CLASS_RT, IOPRIO_NORM) :
+					      IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, 0);
+
+	container_of(work, struct io_class_work, work)->err = set_task_ioprio(current, ioprio);
+}
+
+/**
+ * raft_thread_set_io_class - give a real-time worker that does disk I/O the module's I/O class
+ * @worker: an idle worker
+ *
+ * Without an explicit class, a SCHED_FIFO thread gets the real-time class, for which mq-deadline
+ * holds back all other requests for up to ten seconds.  The worker sets the class itself, because
+ * the caller may lack the permission.  ionice(1) can change it afterwards.
+ *
+ * Context: may sleep.
+ * Return: 0 or -ENOMEM.  A refusal by a security module must not keep a node from starting.
+ */
+int raft_thread_set_io_class(struct kthread_worker *worker)
+{
+	struct io_class_work call;
+
+	kthread_init_work(&call.work, set_own_io_class);
+	kthread_queue_work(worker, &call.work);
+	kthread_flush_worker(worker);
+	return call.err == -ENOMEM ? -ENOMEM : 0;
 }
 
 /**

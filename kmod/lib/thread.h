@@ -16,6 +16,7 @@
 #include <linux/llist.h>
 #include <linux/types.h>
 
+struct kthread_worker;
 struct task_struct;
 struct work_struct;
 
@@ -67,6 +68,7 @@ void raft_queue_work(struct work_struct *work);
 /* May sleep. */
 int raft_thread_call(struct raft_thread *t, int (*fn)(void *arg), void *arg);
 void raft_thread_set_realtime(struct task_struct *task);
+int raft_thread_set_io_class(struct kthread_worker *worker);
 
 /* The thread itself. */
 void raft_thread_sleep(struct raft_thread *t);

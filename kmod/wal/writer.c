@@ -483,7 +483,11 @@ int raft_wal_work_init(struct raft_wal *wal)
 				    wal->super.group_id, wal->super.node_id);
 	if (IS_ERR(worker))
 		return -ENOMEM;
-	wal->worker = worker;
 	raft_thread_set_realtime(worker->task);
+	if (raft_thread_set_io_class(worker)) {
+		kthread_destroy_worker(worker);
+		return -ENOMEM;
+	}
+	wal->worker = worker;
 	return 0;
 }

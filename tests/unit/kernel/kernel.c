@@ -67,6 +67,12 @@ void raft_thread_set_realtime(struct task_struct *task)
 	(void)task;
 }
 
+int raft_thread_set_io_class(struct kthread_worker *worker)
+{
+	(void)worker;
+	return 0;
+}
+
 struct kthread_worker *kthread_run_worker(unsigned int flags, const char *name, ...)
 {
 	(void)flags;
