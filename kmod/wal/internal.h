@@ -155,6 +155,7 @@ struct raft_wal_queue {
  * @at: where the records begin
  * @fill: bytes of records in the buffer, 0 if none
  * @state: the hard state is to be written
+ * @taken: raft_wal_queue.taken before the first item
  * @first: index of the first record
  * @seq: last batch that ends in this write set, 0 if none does
  * @index: last entry of the batches that end here, 0 if they have none
@@ -164,6 +165,7 @@ struct raft_wal_write_set {
 	struct raft_disk_point at;
 	u32 fill;
 	bool state;
+	u64 taken;
 	u64 first;
 	u64 seq;
 	u64 index;
@@ -278,6 +280,7 @@ struct raft_wal_reader {
  * @state: [worker] hard state as last written or about to be
  * @noted: [worker] durable index in the last hard state that was written
  * @wset: [worker] the current write set
+ * @backlog: [worker] items in the last write set, plus those queued when it became durable
  * @open_index: [worker] last entry of a partly gathered batch, or 0
  * @open_term: [worker] term of the entry at @open_index
  * @tail: [worker] where the last record gathered ends
@@ -343,6 +346,7 @@ struct raft_wal {
 	struct raft_disk_state state;
 	u64 noted;
 	struct raft_wal_write_set wset;
+	u64 backlog;
 	u64 open_index;
 	u64 open_term;
 	struct raft_disk_point tail;

@@ -20,6 +20,7 @@
  *
  * Context: the worker, unless noted otherwise.  May block on the disk indefinitely.
  */
+#include <linux/delay.h>
 #include <linux/err.h>
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -29,6 +30,11 @@
 #include "lib/payload.h"
 #include "lib/thread.h"
 #include "internal.h"
+
+#define LINGER_ITEMS	64		/* the most commands of one call, or of a default message */
+#define LINGER_BYTES	(256 * 1024)	/* a larger write is limited by the disk's bandwidth */
+#define LINGER_MIN_US	20		/* a shorter wait is not worth a timer */
+#define LINGER_MAX_US	125
 
 /**
  * raft_wal_count_room() - recompute the used and the free space
@@ -329,6 +335,7 @@ bool raft_wal_gather(struct raft_wal *wal)
 
 	memset(ws, 0, sizeof(*ws));
 	ws->at = wal->tail;
+	ws->taken = wal->queue.taken;
 	WRITE_ONCE(wal->blocked, 0);
 	/* The last write set did not hold all queued items. */
 	if (wal->crowded)
@@ -430,6 +437,8 @@ static void write_out(struct raft_wal *wal)
 		err = write_records(wal);
 	if (!err && ws->state && late)
 		err = write_state(wal);
+	/* Count before the report, which lets the same writers submit again. */
+	wal->backlog = READ_ONCE(wal->queue.submitted) - ws->taken;
 	if (err)
 		raft_wal_fail(wal, err);
 	/* The owner may have failed the log meanwhile. */
@@ -439,11 +448,26 @@ static void write_out(struct raft_wal *wal)
 
 /* --- worker ------------------------------------------------------------- */
 
+/*
+ * The commands of many writers arrive as a burst of messages.  If the first message started a
+ * write, the others would wait for all of it.  So wait for a sixteenth of a write's duration.
+ */
+static void linger(struct raft_wal *wal)
+{
+	u64 us = min_t(u64, wal->last_ns / (16 * NSEC_PER_USEC), LINGER_MAX_US);
+
+	if (us >= LINGER_MIN_US && wal->wset.fill <= LINGER_BYTES &&
+	    READ_ONCE(wal->queue.submitted) - wal->queue.taken > 1)
+		usleep_range(us, us + 1);
+}
+
 static void wal_work(struct kthread_work *work)
 {
 	struct raft_wal *wal = container_of(work, struct raft_wal, work.work);
 	unsigned int noio = memalloc_noio_save();
 
+	if (wal->backlog > LINGER_ITEMS)
+		linger(wal);
 	if (!raft_wal_fault_halted(wal) && raft_wal_gather(wal)) {
 		write_out(wal);
 		/*

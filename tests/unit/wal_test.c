@@ -45,7 +45,8 @@ const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
 
 	e = (struct raft_entry) {
 		.term = 1, .serial = index, .incarnation = 1, .origin = 1,
-		.type = RAFT_ENTRY_COMMAND, .len = COMMAND, .payload = (void *)r,
+		.type = RAFT_ENTRY_COMMAND, .payload = (void *)r,
+		.len = ((const struct raft_payload *)r)->len,
 	};
 	return &e;
 }
@@ -326,6 +327,46 @@ static void test_slow(void)
 	end();
 }
 
+/* Writes @n small entries at once.  Returns how long the worker has waited for more, in us. */
+static u64 lingers_for(u64 *last, u32 n)
+{
+	struct raft_payload *p = raft_payload_alloc(1, GFP_KERNEL);
+	struct raft_persist b = {
+		.seq = ++seq, .what = RAFT_PERSIST_ENTRIES, .first = *last + 1, .last = *last + n,
+	};
+
+	*last += n;
+	p->data[0] = 7;
+	kernel_slept_us = 0;
+	raft_wal_submit(wal, (void *)p, &b);
+	while (kernel_run())
+		;
+	raft_payload_put(p);
+	return kernel_slept_us;
+}
+
+static void one_ms(void)
+{
+	kernel_ms++;
+}
+
+static void test_linger(void)
+{
+	u64 last = 0;
+
+	begin(4096);
+	ok(!log_open(), "a log with many writers");
+	ok(!lingers_for(&last, 100) && !lingers_for(&last, 64), "a fast disk never waits for more");
+	disk.during = one_ms;
+	ok(!lingers_for(&last, 64) && !lingers_for(&last, 64), "nor do the batches of one writer");
+	ok(!lingers_for(&last, 100) && lingers_for(&last, 100) == 1000 / 16, "a crowd does");
+	ok(!lingers_for(&last, 1), "a lone entry after the crowd does not");
+	disk.during = slowly;
+	ok(!lingers_for(&last, 100) && lingers_for(&last, 100) == 125, "the wait has a limit");
+	raft_wal_close(wal, NULL);
+	end();
+}
+
 int main(void)
 {
 	test_pages();
@@ -339,5 +380,6 @@ int main(void)
 	test_unread_in_page();
 	test_full();
 	test_slow();
+	test_linger();
 	return tap_done();
 }

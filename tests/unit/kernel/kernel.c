@@ -10,7 +10,7 @@
 
 bool kernel_talks;
 u32 kernel_page_size = 4096;
-u64 kernel_ms;
+u64 kernel_ms, kernel_slept_us;
 
 void kernel_bug(const char *what)
 {

@@ -241,6 +241,9 @@ void kthread_queue_delayed_work(struct kthread_worker *worker,
 void kthread_cancel_delayed_work_sync(struct kthread_delayed_work *w);
 void kthread_destroy_worker(struct kthread_worker *worker);
 
+#define NSEC_PER_USEC			1000
+extern u64 kernel_slept_us;
+#define usleep_range(least, most)	(kernel_slept_us += (least))
 void msleep(unsigned int ms);
 unsigned int msleep_interruptible(unsigned int ms);
 
