@@ -100,6 +100,23 @@ static u64 timeout_at(const struct raft *r, const struct raft_flow *flow)
 }
 
 /*
+ * Return the pause before a lone long message to @p, as bytes to pace. With headroom, the message
+ * leaves in half the usual time, and every second peer waits for that half. The peers then take
+ * turns on the leader's uplink: a quorum has the entry sooner, and no peer has it later.
+ */
+static u32 stagger_bytes(const struct raft *r, const struct raft_peer *p, u32 bytes)
+{
+	const struct raft_peer *other;
+	u32 ahead = 0;
+
+	if (in_flight(r, p) || !raft_window_has_headroom(&p->flow.window, bytes))
+		return 0;
+	raft_for_each_peer(r, other)
+		ahead += other->flow.started_at == r->now && in_flight(r, other) > RAFT_MSG_SHORT;
+	return ahead % 2 ? bytes / 2 : 0;
+}
+
+/*
  * Record a message of @bytes to @p, before it is added to the data in flight. @again means that it
  * is a retransmission.
  */
@@ -128,7 +145,7 @@ void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again)
 	else
 		w->sent += bytes;
 	/* The fragments of a long message are paced when they leave. */
-	raft_window_sent(w, is_long ? 0 : bytes, before + bytes, r->now);
+	raft_window_sent(w, is_long ? stagger_bytes(r, p, bytes) : bytes, before + bytes, r->now);
 	if (!before)
 		raft_wake_at(r, timeout_at(r, flow));
 }

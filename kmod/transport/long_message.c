@@ -286,7 +286,7 @@ enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, struct raft_window 
 	struct raft_frag_queue *q = &p->queue;
 	const struct raft_frag_long *l = &q->ring[q->first];
 	struct raft_frag_flight *fl = &q->flight;
-	u32 n;
+	u32 n, paced;
 
 	if (p->lent)
 		w->receiving_at = p->big.touched;
@@ -316,6 +316,9 @@ enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, struct raft_window 
 	else
 		choose_poll(p, w, b);
 	fl->sent_at[fl->round++ % RAFT_FRAG_ROUNDS] = now;
-	raft_window_sent(w, n * RAFT_DATAGRAM_MAX, fl->n_flying * RAFT_DATAGRAM_MAX, now);
+	paced = n * RAFT_DATAGRAM_MAX;
+	if (q->n == 1 && !q->streaming && raft_window_has_headroom(w, l->total))
+		paced /= 2;
+	raft_window_sent(w, paced, fl->n_flying * RAFT_DATAGRAM_MAX, now);
 	return RAFT_FRAG_SEND;
 }

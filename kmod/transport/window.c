@@ -124,6 +124,16 @@ bool raft_window_streams(const struct raft_window *w, u32 bytes)
 	return clean && bytes <= w->size / 2;
 }
 
+/*
+ * May a lone long message of @bytes leave at twice the pace? Only if it is small for the window,
+ * and the path has shown no congestion and no recent loss.
+ */
+bool raft_window_has_headroom(const struct raft_window *w, u32 bytes)
+{
+	return w->threshold == U32_MAX && !w->lossy && bytes <= w->size / 3 &&
+	       raft_window_is_paced(w);
+}
+
 /* @bytes were sent, and are included in @in_flight. Pacing spreads a window over a round trip. */
 void raft_window_sent(struct raft_window *w, u32 bytes, u64 in_flight, u64 now)
 {

@@ -69,6 +69,7 @@ bool raft_window_is_paced(const struct raft_window *w);
 bool raft_window_is_noisy(const struct raft_window *w);
 u32 raft_window_quantum(const struct raft_window *w);
 bool raft_window_streams(const struct raft_window *w, u32 bytes);
+bool raft_window_has_headroom(const struct raft_window *w, u32 bytes);
 void raft_window_sent(struct raft_window *w, u32 bytes, u64 in_flight, u64 now);
 void raft_window_resent(struct raft_window *w, u32 bytes);
 void raft_window_idle(struct raft_window *w, u64 now);

@@ -156,6 +156,15 @@ static void test_pacing(void)
 	ok(w.send_at > now + RTT / 4 && w.send_at < now + RTT, "a long path is paced");
 	exchange(1000, MS / 10);
 	ok(!raft_window_is_paced(&w), "a LAN is not");
+
+	begin();
+	ok(raft_window_has_headroom(&w, LARGE / 4), "a quarter of the window may leave faster");
+	ok(!raft_window_has_headroom(&w, LARGE / 2), "half of it may not");
+	raft_window_lost(&w, false, now - RTT, now);
+	ok(!raft_window_has_headroom(&w, LARGE / 8), "nothing may after a recent loss");
+	raft_window_lost(&w, true, now - RTT, now);
+	raft_window_acked(&w, U32_MAX);
+	ok(!raft_window_has_headroom(&w, LARGE / 8), "or long after an overflow");
 }
 
 int main(void)
