@@ -42,6 +42,7 @@ uint64_t open_session(struct raftko *r);
 void take_snapshot(struct raftko *r);
 bool is(const struct raftko_reply *reply, enum raftko_outcome outcome, int error);
 
+void test_barriers(void);
 void test_batches(void);
 void test_owner(void);
 void test_requests(void);

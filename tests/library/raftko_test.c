@@ -154,6 +154,7 @@ int main(void)
 {
 	setlinebuf(stdout);
 	test_requests();
+	test_barriers();
 	test_storage();
 	test_batches();
 	test_owner();

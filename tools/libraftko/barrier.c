@@ -2,41 +2,67 @@
 /*
  * barrier.c - read barriers.
  *
- * All waiting barriers share one RAFT_IOC_READ.  A barrier that arrives during that call needs the
- * next one, because the running call may return an index from before its arrival.  A barrier is
+ * All waiting barriers share one RAFT_IOC_READ.  A barrier that arrives during that call needs a
+ * later one, because the running call may return an index from before its arrival.  So several
+ * calls may overlap, and each answers all barriers that arrived before its start.  A barrier is
  * passed when the state machine, and not just the kernel, has applied the index.
  */
 #include "internal.h"
 
 #define READ_TIMEOUT_MS	1000
 
-static void confirm(struct raftko *r, struct rko_job *job, int waiting, int asked, uint32_t flags)
+static void read_ended(struct raftko *r, const struct rko_job *job, int asked)
 {
 	struct rko_request *q;
 
-	if (rko_job_ended(r, job)) {
-		while (!job->error && (q = rko_first(r, asked))) {
-			q->index = job->arg.read.index;
-			if (q->options.flags & RKO_INDEX_ONLY) {
-				rko_request_end(r, q, (struct raftko_reply){ .index = q->index });
-				continue;
-			}
-			/* The state machine may have restarted since a client's last barrier. */
-			if (rko_is_client(r) && !rko_first(r, RKO_CONFIRMED)) {
-				rko_job_ended(r, &r->jobs[RKO_JOB_PROGRESS]);
-				r->reported = 0;
-			}
-			rko_request_move(r, q, RKO_CONFIRMED);
-		}
+	if (job->error) {
 		if (job->error != -ETIMEDOUT && !rko_is_transient(r, job->error))
 			rko_requests_abort(r, asked, job->error);
-	}
-	if ((!rko_first(r, waiting) && !rko_first(r, asked)) || !rko_job_ready(r, job))
 		return;
-	while ((q = rko_first(r, waiting)))
+	}
+	while ((q = rko_first(r, asked)) && q->serial <= job->serial) {
+		q->index = job->arg.read.index;
+		if (q->options.flags & RKO_INDEX_ONLY) {
+			rko_request_end(r, q, (struct raftko_reply){ .index = q->index });
+			continue;
+		}
+		/* The state machine may have restarted since a client's last barrier. */
+		if (rko_is_client(r) && !rko_first(r, RKO_CONFIRMED)) {
+			rko_job_ended(r, &r->jobs[RKO_JOB_PROGRESS]);
+			r->reported = 0;
+		}
+		rko_request_move(r, q, RKO_CONFIRMED);
+	}
+}
+
+static void confirm(struct raftko *r, struct rko_job *jobs, int n_jobs, int waiting, int asked,
+		    uint32_t flags)
+{
+	struct rko_job *idle = NULL;
+	uint64_t newest_running = 0;
+	struct rko_request *q;
+
+	/* Only the first idle job may start, so a failing call is not repeated by more threads. */
+	for (struct rko_job *job = jobs; job < jobs + n_jobs; job++) {
+		if (job->request && rko_job_ended(r, job))
+			read_ended(r, job, asked);
+		if (job->request)
+			newest_running = MAX(newest_running, job->serial);
+		else if (!idle)
+			idle = job;
+	}
+	q = TAILQ_LAST(&r->requests[asked], rko_requests);
+	if (!rko_first(r, waiting) && (!q || q->serial <= newest_running))
+		return;
+	if (!idle || !rko_job_ready(r, idle))
+		return;
+	idle->serial = ++r->read_serial;
+	while ((q = rko_first(r, waiting))) {
+		q->serial = idle->serial;
 		rko_request_move(r, q, asked);
-	job->arg.read = (struct raft_ioc_read){ sizeof(job->arg.read), flags, READ_TIMEOUT_MS };
-	rko_job_start(r, job, RAFT_IOC_READ);
+	}
+	idle->arg.read = (struct raft_ioc_read){ sizeof(idle->arg.read), flags, READ_TIMEOUT_MS };
+	rko_job_start(r, idle, RAFT_IOC_READ);
 }
 
 /* A client asks the kernel whether the node's state machine has applied @index. */
@@ -60,8 +86,8 @@ void rko_barrier_turn(struct raftko *r)
 {
 	struct rko_request *q;
 
-	confirm(r, &r->jobs[RKO_JOB_BARRIER], RKO_BARRIER, RKO_BARRIER_ASKED, 0);
-	confirm(r, &r->jobs[RKO_JOB_LEASE], RKO_LEASE, RKO_LEASE_ASKED, RAFT_READ_LEASE);
+	confirm(r, &r->jobs[RKO_JOB_BARRIER], RKO_BARRIER_JOBS, RKO_BARRIER, RKO_BARRIER_ASKED, 0);
+	confirm(r, &r->jobs[RKO_JOB_LEASE], 1, RKO_LEASE, RKO_LEASE_ASKED, RAFT_READ_LEASE);
 	while (!r->error && !r->resuming && (q = rko_first(r, RKO_CONFIRMED))) {
 		if (rko_is_client(r) ? !machine_has_applied(r, q->index) : q->index > r->applied) {
 			/* An entry without a record causes no event while the log is full. */

@@ -55,7 +55,7 @@ struct rko_log {
  * @link: in the list that @stage names
  * @options: the caller's
  * @deadline: by rko_now()
- * @serial: of its proposal, at RKO_SENT
+ * @serial: of its proposal, at RKO_SENT; of the first RAFT_IOC_READ that may answer a barrier
  * @index: of a barrier, at RKO_CONFIRMED
  * @part: position in its packed entry, at RKO_SENT
  * @maybe_hidden: a snapshot may include the command, at RKO_REJECTED
@@ -76,7 +76,7 @@ enum rko_stage {
 	RKO_QUEUED,		/* commands that the kernel has not accepted yet */
 	RKO_SENT,		/* accepted commands, by serial */
 	RKO_BARRIER,		/* barriers that wait for the next RAFT_IOC_READ */
-	RKO_BARRIER_ASKED,	/* barriers that the current RAFT_IOC_READ answers */
+	RKO_BARRIER_ASKED,	/* barriers whose RAFT_IOC_READ has begun, by serial */
 	RKO_LEASE,		/* the same two for barriers with RAFTKO_LEASE */
 	RKO_LEASE_ASKED,
 	RKO_CONFIRMED,		/* barriers that wait for the state machine */
@@ -100,6 +100,7 @@ union rko_ioctl {
  * @memory: from malloc(), for pointers in @arg
  * @error: its outcome
  * @retry_at: the job is not ready again before this time
+ * @serial: numbers the calls of RAFT_IOC_READ in the order of their start
  * @worker: its thread, started at the first use
  */
 struct rko_job {
@@ -107,13 +108,15 @@ struct rko_job {
 	union rko_ioctl arg;
 	char *memory;
 	int error;
-	uint64_t retry_at;
+	uint64_t retry_at, serial;
 	struct rko_worker *worker;
 };
 
+#define RKO_BARRIER_JOBS	4	/* the module has as many rounds of reads in flight */
+
 enum {
-	RKO_JOB_BARRIER, RKO_JOB_LEASE, RKO_JOB_SESSION, RKO_JOB_SNAPSHOT, RKO_JOB_PROPOSE,
-	RKO_JOB_RESUME, RKO_JOB_PROGRESS, RKO_JOBS
+	RKO_JOB_LEASE, RKO_JOB_SESSION, RKO_JOB_SNAPSHOT, RKO_JOB_PROPOSE, RKO_JOB_RESUME,
+	RKO_JOB_PROGRESS, RKO_JOB_BARRIER, RKO_JOBS = RKO_JOB_BARRIER + RKO_BARRIER_JOBS
 };
 
 /* The last result of a session.  @digest identifies its command, and is 0 after a snapshot. */
@@ -278,6 +281,7 @@ struct rko_call {
  * @error: final
  * @buffer: RKO_BUFFER bytes, for entries that are packed or compared, and snapshots
  * @spare: a stack of ended requests, for reuse
+ * @read_serial: of the last RAFT_IOC_READ for barriers
  * @result_stream: apply writes to it, and so to @result
  * @replay_end: the last index of the log at the start; 0 after raftko_resume() or the first commit
  */
@@ -308,6 +312,7 @@ struct raftko {
 	struct rko_request *spare, *undated;
 	size_t spare_bytes;
 	struct rko_job jobs[RKO_JOBS];
+	uint64_t read_serial;
 	struct rko_proposals proposals;
 	struct rko_saving saving;
 	struct rko_results results;
