@@ -208,7 +208,8 @@ def refusals():
         for words, text in ((["--endpoints=127.0.0.1"], "HOST:PORT"), (["extra"], "one dest"),
                             (["--cacert=none"], "--cacert none: No such"), (["--x"], "--help"),
                             (["--dest-cert=none"], "--dest-key"), (["--password=x"], "--user"),
-                            (["--dial-timeout=5"], "a duration")):
+                            (["--dial-timeout=5"], "a duration"),
+                            ([__file__], "takes no snapshot file")):
             ends(start("--endpoints", url(source), *words, url(group[1])), 2, text, words[0])
 
 

@@ -7,6 +7,7 @@
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "import/import.h"
@@ -16,6 +17,7 @@ static const char usage[] =
 	"Usage: raft-etcd import [OPTION]... DESTINATION\n"
 	"Copy a running etcd, with revisions and leases, into an empty group. Stop its clients first.\n"
 	"The import watches etcd for at least 25 seconds, and fails if a client still runs.\n"
+	"It takes no snapshot file: restore the file into an etcd, and import from that etcd.\n"
 	"DESTINATION is the client URL of any raft-etcd of the group.\n"
 	"\n"
 	"The source, as for etcdctl; variables such as ETCDCTL_ENDPOINTS work, too:\n"
@@ -120,6 +122,17 @@ static void remote_configure(struct remote *r, int base, const char *endpoints)
 	password_complete(r);
 }
 
+/* A destination has a port, so a name with a colon is never taken for a file. */
+static void snapshot_file_refuse(const char *word)
+{
+	struct stat file;
+
+	if (!strchr(word, ':') && !stat(word, &file) && S_ISREG(file.st_mode))
+		errx(2,
+		     "%s: import takes no snapshot file: restore it into an etcd, and name that etcd with --endpoints",
+		     word);
+}
+
 /* @argv[1] is "import". */
 int import_main(int argc, char **argv)
 {
@@ -136,6 +149,8 @@ int import_main(int argc, char **argv)
 			optarg = arena_print(&memory, "%s,%s", given[id], optarg);
 		given[id] = optarg ?: "true";
 	}
+	for (int i = optind; i < argc; i++)
+		snapshot_file_refuse(argv[i]);
 	if (optind != argc - 1)
 		errx(2, "import needs one destination, the URL of a raft-etcd: see import --help");
 	remote_configure(&to, DEST, argv[optind]);
