@@ -196,12 +196,13 @@ etcd_scale() {
 	tap_include import tests/etcd/same.sh --import build/raft-etcd-plain size
 	suite tests/etcd/same.sh
 	suite tests/etcd/size.sh 20000
+	suite tests/etcd/restart.sh 20000 200000
 	suite tap_at_least 8 tests/etcd/patroni.sh um
 }
 
 etcd_nodes() {
 	case $1 in
-	size) suite tests/etcd/size.sh 2000 ;;
+	size) suite tests/etcd/size.sh 2000; suite tests/etcd/restart.sh 20000 ;;
 	patroni) suite tests/etcd/patroni.sh stuck ;;
 	llhttp) ! has_headers llhttp newest || suite tests/etcd/llhttp.sh ;;
 	*) suite tests/etcd/machines.sh "$1" ;;

@@ -104,4 +104,5 @@ def main() -> None:
     sys.exit(ratio > 3)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -458,5 +458,5 @@ void calls_propose(void)
 
 bool calls_are_runnable(void)
 {
-	return has_work;
+	return has_work || !TAILQ_EMPTY(&sweeping);
 }

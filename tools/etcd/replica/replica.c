@@ -12,6 +12,9 @@
 
 #include "replica.h"
 
+/* A put takes at least twice as many bytes of a command, and causes a version and a tombstone. */
+#define BYTES_PER_VERSION	4
+
 static pid_t saver;	/* the child that writes a snapshot, or 0 */
 static int saver_file;
 
@@ -25,6 +28,8 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 
 	(void)result;
 	arena_free(&memory);
+	/* Keep pace with the log: a replay has no main loop, and a catch-up can outrun it. */
+	store_sweep(store, c->len / BYTES_PER_VERSION);
 	etcd.store.before_compaction = etcd.before_compaction;
 	store_apply(store, &record, &memory, &etcd.outcome);
 	if (etcd.outcome.failure == &too_old)
