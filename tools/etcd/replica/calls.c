@@ -279,6 +279,8 @@ static void read_done(void *call, const struct raftko_reply *reply)
 		leases_doubt();
 	c->in_flight = 0;
 	etcd.count.reads_failed += failed;
+	if (!failed)
+		etcd.confirmed_at = c->proposed_at;
 	call_end(c, &(struct outcome){ .failure = failed ? &timed_out : NULL });
 }
 

@@ -105,6 +105,7 @@ struct daemon_counters {
  * @doubtful_index: lease renewals up to here may have been applied late
  * @before_compaction: for the store
  * @budget: the rest of COST_PER_TURN
+ * @confirmed_at: when the last barrier that has passed began, by now_ms
  * @catching_up: no barrier has passed since the start
  * @stalled: commands have waited in vain under a leader, and none was applied since
  * @log_is_full: a snapshot is overdue, and the log has no room for a large put
@@ -127,7 +128,7 @@ struct daemon {
 	void (*before_compaction)(void);
 	int64_t budget;
 	bool listening, catching_up, stalled, log_is_full;
-	int64_t committed_at;
+	int64_t committed_at, confirmed_at;
 	struct daemon_counters count;
 };
 

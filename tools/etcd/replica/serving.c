@@ -88,6 +88,9 @@ static void barrier_start(void)
 
 	if (barrier_in_flight || now_ms < next)
 		return;
+	/* A client's barrier is proof enough, and another one would delay the next read. */
+	if (!behind_since && now_ms < etcd.confirmed_at + BARRIER_MS)
+		return;
 	next = now_ms + BARRIER_MS;
 	barrier_in_flight = true;
 	behind_since = behind_since ?: now_ms;
