@@ -258,7 +258,7 @@ static void write_done(void *call, const struct raftko_reply *reply)
 	if (c->in_flight)
 		return;
 	if (!c->error)
-		window_release(c->window_end);
+		window_release(c->window_end, now_ms - c->proposed_at);
 	has_work |= !TAILQ_EMPTY(&bulk);
 	if (c->error)
 		call_fail(c, c->error == -EMSGSIZE ? &too_large : &timed_out);
@@ -453,7 +453,7 @@ void calls_propose(void)
 		call_propose(TAILQ_FIRST(&ready));
 	while (!TAILQ_EMPTY(&bulk) && window_is_open())
 		call_propose(TAILQ_FIRST(&bulk));
-	/* Timed-out writes fill the window.  An empty command shows when they are gone. */
+	/* An empty command measures the latency, and shows when timed-out writes are gone. */
 	if (!TAILQ_EMPTY(&bulk) && !etcd.count.proposals_pending)
 		call_propose(call_new(NULL));
 }

@@ -56,6 +56,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	}
 	calls_learn_clock();
 	commits_note();
+	window_note_command(c->len);
 	format_follow();
 	return 0;
 }

@@ -165,7 +165,8 @@ bool calls_are_runnable(void);
 
 /* window.c */
 uint64_t window_take(size_t bytes);
-void window_release(uint64_t end);
+void window_note_command(size_t bytes);
+void window_release(uint64_t end, int64_t took_ms);
 bool window_is_open(void);
 
 /* renewals.c */

@@ -5,6 +5,11 @@
  * The module keeps the order of a node's proposals, so a renewal can overtake only the puts that
  * are still in the daemon.  The window holds as many bytes as this node has lately committed in a
  * quarter of the time until the next lease expires.  Without a lease there is no limit.
+ *
+ * A slow disk would keep that window from growing, so the time is extended to a few commits, or to
+ * half of the lease's TTL if that is less.  Only a command that has no puts ahead of it shows how
+ * long a commit takes.  If the window stays full and commits have become slow, it is therefore
+ * drained now and then to time such a command.
  */
 #include <sys/param.h>
 
@@ -13,9 +18,24 @@
 #define RATE_MIN	(256 << 10)	/* bytes per second, assumed of an idle node */
 #define DELAY_MIN_MS	500
 #define DELAY_MAX_MS	60000
+#define DELAY_COMMITS	4
+#define SMALL_BYTES	(32 << 10)	/* so few bytes form no queue */
+#define VALID_MIN_MS	2000
+#define VALID_COMMITS	40		/* a drain costs about two commits */
 
 static uint64_t proposed, applied;		/* bytes since the start */
 static uint64_t this_second, last_second;	/* bytes applied */
+static bool is_full;
+static uint64_t drain_end;			/* @proposed when the drain began, or 0 */
+
+static struct {
+	int64_t base_ms;	/* of a commit without a queue */
+	int64_t valid_until;	/* no drain begins earlier */
+	int64_t last_ms;	/* of the last commit */
+	uint64_t timed_end;	/* of the command that measures @base_ms next */
+	int64_t before_ms;	/* @last_ms when that command was proposed */
+	uint64_t bytes;		/* of all nodes, applied since then */
+} latency;
 
 static void rate_advance(void)
 {
@@ -32,17 +52,49 @@ static void rate_advance(void)
 uint64_t window_take(size_t bytes)
 {
 	proposed += bytes;
+	if (latency.timed_end <= applied &&
+	    (drain_end ? applied >= drain_end : proposed - applied <= SMALL_BYTES)) {
+		latency.timed_end = proposed;
+		latency.before_ms = latency.last_ms;
+		latency.bytes = 0;
+	}
 	return proposed;
 }
 
+/* A command of any node was applied. */
+void window_note_command(size_t bytes)
+{
+	latency.bytes += bytes;
+}
+
+static void latency_update(uint64_t end, int64_t took_ms)
+{
+	latency.last_ms = took_ms;
+	latency.base_ms = MIN(latency.base_ms, took_ms);
+	if (end == latency.timed_end) {
+		/* Neither the puts of other nodes nor a single slow commit may widen the window. */
+		if (latency.bytes <= SMALL_BYTES)
+			latency.base_ms = MIN(took_ms, latency.before_ms);
+		latency.valid_until = now_ms + MAX(VALID_MIN_MS, VALID_COMMITS * latency.base_ms);
+		/* A sudden rise needs a second measurement. */
+		if (took_ms > 2 * latency.before_ms)
+			latency.valid_until = now_ms;
+		drain_end = 0;
+	} else if (is_full && !drain_end && took_ms > MAX(DELAY_MIN_MS / 2, 2 * latency.base_ms) &&
+		   now_ms >= latency.valid_until) {
+		drain_end = proposed;
+	}
+}
+
 /* A proposal was applied, so no earlier one is in flight, not even one that has timed out. */
-void window_release(uint64_t end)
+void window_release(uint64_t end, int64_t took_ms)
 {
 	if (end <= applied)
 		return;
 	rate_advance();
 	this_second += end - applied;
 	applied = end;
+	latency_update(end, took_ms);
 }
 
 bool window_is_open(void)
@@ -50,9 +102,12 @@ bool window_is_open(void)
 	const struct lease *next = tree_first(&etcd.store.deadlines);
 	int64_t delay;
 
+	is_full = false;
 	if (!next)
 		return true;
 	rate_advance();
 	delay = MIN(MAX((next->until - etcd.store.now) / 4, DELAY_MIN_MS), DELAY_MAX_MS);
-	return proposed - applied < MAX(RATE_MIN, MAX(this_second, last_second)) * delay / 1000;
+	delay = MAX(delay, MIN(DELAY_COMMITS * latency.base_ms, next->ttl * (1000 / 2)));
+	is_full = proposed - applied >= MAX(RATE_MIN, MAX(this_second, last_second)) * delay / 1000;
+	return !is_full && !drain_end;
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# etcd_leases.sh - raft-etcd's leases on a follower with a narrow link.
+# etcd_leases.sh - raft-etcd's leases on a follower with a narrow link, and on a slow disk.
 # machine: um
 
 # shellcheck source=tests/module/etcd.sh
@@ -106,3 +106,39 @@ t_etcd_window_reopens() {
 	call $follower kv/put '{"key":"key1"}' -f -m 1
 }
 t "raft-etcd: a put that has timed out holds up no later put" t_etcd_window_reopens
+
+# burst WHEN: 200 puts at once, which must all succeed. $took is the simulated time in ms.
+burst() {
+	local began=${EPOCHREALTIME/./}
+	call 1 'kv/put?[1-200]' "@$TMP/ballast" -Z --parallel-immediate --parallel-max 200 >"$TMP/puts" 2>/dev/null
+	took=$(((${EPOCHREALTIME/./} - began) / 1000))
+	is "$(grep -o revision "$TMP/puts" | wc -l)" 200 "successful puts $1"
+}
+
+t_etcd_lease_slow_disk() {
+	local follower=1 took held
+	part slow 0 64
+	mkfs.ext4 -q -E lazy_itable_init=0 /dev/mapper/slow
+	mkdir -p /mnt/tslow
+	mount /dev/mapper/slow /mnt/tslow
+	RAFT_ET=$STOCK_ET RAFT_LOG=/mnt/tslow/log cluster g 1 -s 40M
+	daemons 1
+	ballast 20
+	call 1 lease/grant '{"ID":7,"TTL":5}' -f
+	# A commit needs a write and a flush, so it takes half a second.
+	modprobe dm_delay 2>/dev/null || :
+	dmsetup load slow --table "0 131072 delay $(the_disk) 0 250"
+	dmsetup resume --nolockfs slow
+	keeps_lease 8 2 &
+	burst "on a disk that has just become slow"
+	sleep 3
+	burst "beside a lease"
+	all_succeed $!
+	! grep error "$TMP/renewals" || fail "a renewal has failed"
+	held=$took
+	call 1 lease/revoke '{"ID":7}' -f
+	sleep 3
+	burst "without a lease"
+	[ "$held" -le $((took * 3 / 2)) ] || fail "a lease slows the puts from $took to $held ms"
+}
+t "raft-etcd: a short lease does not throttle puts on a slow disk" t_etcd_lease_slow_disk 1
