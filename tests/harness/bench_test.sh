@@ -79,6 +79,18 @@ shared() {
 }
 accepts "latency: a sick follower costs 5 %" shared 950
 rejects "latency: it costs 6 %" 'not ok .*0.94.*at least 0.95' shared 940
+# beside LOAD FIELDS: the guard for a shared disk, if a read takes 1 ms beside ordinary programs.
+beside() {
+	local run='{"network":"lan","system":"ko","load":"%s","round_trip_us":1,"durable_us":1,"done":9,"failed":0,"unknown":0,%s}\n'
+	tools/bench/latency_plan.py shared-read-programs-1 "$1" >"$tmp/plan"
+	# shellcheck disable=SC2059
+	printf "$run" shared-read-programs-1 '"mean_ns":1000000' "$@" >"$tmp/runs.jsonl"
+	tools/bench/latency_report.py "$tmp/latencies" "$tmp/counts" --run "$tmp" --tap
+}
+accepts "latency: a group slows reads by 20 %" beside shared-read-groups-1 '"mean_ns":1200000'
+rejects "latency: by 21 %" 'not ok .*1.21.*at most 1.20' beside shared-read-groups-1 '"mean_ns":1210000'
+accepts "latency: a bulk writer causes no election" beside shared-bulk-realtime '"mean_ns":1,"elections":0'
+rejects "latency: it causes one" 'not ok .*at most 0' beside shared-bulk-realtime '"mean_ns":1,"elections":1'
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: heartbeats of node 1, one each 20 ms, in a trace of 5 s.

@@ -10,7 +10,10 @@ set -u
 . tools/bench/systems.sh
 # shellcheck source=tools/bench/latency_faults.sh
 . tools/bench/latency_faults.sh
+# shellcheck source=tools/bench/latency_neighbours.sh
+. tools/bench/latency_neighbours.sh
 network=$1 system=$2 KO_LOG=64M KO_RETAIN=0
+REALTIME_IO=/sys/module/raft/parameters/realtime_io
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
 case $network in
@@ -60,6 +63,7 @@ cluster_up() {
 	disk-catch-up) KO_LOG=160M settings+=(Memory=2M) ;;
 	restart) KO_LOG=256M ;;
 	zeroed) preload=$RAFT_TOOLS/bench-zeroed.so ;;
+	shared-bulk-realtime) echo Y >$REALTIME_IO || return ;;
 	esac
 	disks 0 0 0
 	# Go's runtime polls every 20 us, so etcd keeps the default timer slack. With several threads, it
@@ -77,6 +81,7 @@ cluster_up() {
 cluster_down() {
 	disks 0 0 0
 	"${system}_down"
+	[ ! -e $REALTIME_IO ] || echo N >$REALTIME_IO
 	rm -rf /lab/?/*
 	leader=''
 }
@@ -152,10 +157,12 @@ udp_round_trip() {
 
 # run_load LOAD [OPTION]: prints the client's JSON.
 run_load() {
+	local words
 	case $1 in
 	round-trip) udp_round_trip ;;
 	durable-write) on "$leader" fsync "/lab/$leader" -n 200 ;;
 	writers-*) writers "${1#*-}" "${@:2}" ;;
+	used-writers-*) { writers 65 && at_random "$leader" propose -n 200; } >/dev/null && writers "${1##*-}" ;;
 	follower-writer) on $follower propose --warm-up 5 -n 50 ;;
 	random) at_random "$leader" propose -n $samples "${@:2}" ;;
 	read) on "$leader" read --warm-up 5 -n 30 ;;
@@ -175,22 +182,28 @@ run_load() {
 	bulk-*) on "$leader" propose -t 16 -s "${1#*-}" --warm-up 128 -n 320 "${@:2}" ;;
 	loss-*) under_loss "${1#*-}" ;;
 	sick-*) beside_sick_node "${1#*-}" "${@:2}" ;;
+	shared-alone) writers 1 ;;
+	shared-bulk*) beside_bulk_writer ;;
+	shared-*) IFS=- read -ra words <<<"$1" && beside_writers "${words[@]:1}" ;;
 	*) die "no such load: $1" ;;
 	esac
 }
 
-# measure LOAD [OPTION]: the result counts only if the leader has stayed the same.
+# measure LOAD [OPTION]: the result counts only if the leader has stayed the same, or if it
+# reports the elections.
 measure() {
-	local result before=$leader durable=$durable iops=$iops mb_per_s=$mb_per_s
+	local result before=$leader durable=$durable iops=$iops mb_per_s=$mb_per_s scheduler=none
 	[ "$1" != slow-disks ] || durable=10000
 	[[ $1 != bulk-* ]] || iops=16000 mb_per_s=1000
+	[[ $1 != shared-* ]] || scheduler=mq-deadline durable=1000 mb_per_s=125
 	say "$network $system $*"
+	io_scheduler $scheduler || die "cannot select the I/O scheduler $scheduler"
 	disks $durable $iops $mb_per_s
 	nap 0.2
 	result=$(run_load "$@") || result=''
 	[[ $1 != @(sick|loss)-* ]] || heal
 	"${system}_find_leader" || result=''
-	[ "$leader" = "$before" ] || { say "the leader has changed"; result=''; }
+	[[ $leader == "$before" || $result == *elections* ]] || { say "the leader has changed"; result=''; }
 	[[ $result == '{'* ]] || result='{"done":0}'
 	echo "{\"network\":\"$network\",\"system\":\"$system\",\"load\":\"$1\"," \
 		"\"round_trip_us\":$round_trip,\"durable_us\":$durable,${result#\{}" >>"$LAB_OUT/runs.jsonl"
@@ -199,7 +212,8 @@ measure() {
 machine_up || die "cannot set up the machine"
 for load in "${@:3}"; do
 	# These depend on the contents of the log, or on the history of the congestion window.
-	[[ -z $leader || $load != @(writers-200|large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*) ]] || cluster_down
+	[[ -z $leader || $load != @(writers-@(150|[2-9]00)|large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
+		cluster_down
 	[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
 	follower=$((leader % 3 + 1))
 	measure "$load"

@@ -16,8 +16,8 @@ NO_LIBRAFT = ("ko", "api", "etcd")  # It serves clients only on the leader.
 
 @dataclasses.dataclass(frozen=True)
 class Load:
-    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms or p99_ms from
-    above, or mb_per_s or share from below."""
+    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms, p99_ms, slowdown or
+    elections from above, or mb_per_s or share from below."""
 
     title: str
     goal: float | None = None
@@ -26,9 +26,11 @@ class Load:
     networks: tuple[str, ...] = tuple(NETWORKS)
     systems: tuple[str, ...] = ("ko",)
     # The physical limit, in round trips and durable writes.
-    limit: tuple[float, int] = (1, 1)
-    # The share is the rate over that of this other load.
+    limit: tuple[float, float] = (1, 1)
+    # The share is the rate over that of this other load.  The slowdown compares the latencies.
     baseline: str = ""
+    # Further or stricter goals, by "NETWORK SYSTEM".
+    goals: dict[str, float] = dataclasses.field(default_factory=dict)
 
 
 def writers(n: int, goal: float | None, systems: tuple[str, ...] = ("ko",)) -> dict[str, Load]:
@@ -51,6 +53,24 @@ def sick(role: str, systems: tuple[str, ...],
     return loads
 
 
+def crowd(n: int, goal: float, on_lan: float | None = None) -> dict[str, Load]:
+    """More writers than two messages hold, in a new group and after other loads."""
+    used = only_on("cloud", f"{n} writers in a used group", goal, ("ko",), "ratio")
+    new = Load(f"{n} writers", on_lan, networks=tuple(NETWORKS) if on_lan else ("cloud",),
+               goals={"cloud ko": goal})
+    return {f"writers-{n}": new, f"used-writers-{n}": used}
+
+
+def neighbour(call: str, n: int) -> dict[str, Load]:
+    """Another program's calls beside busy groups, and beside programs that write as much."""
+    plain, plural = f"shared-{call}-programs-{n}", "s" * (n > 1)
+    load = dataclasses.replace(only_on("lan", f"{call}s beside {n} program{plural}", None, ("ko",)),
+                               limit=(0, 0.5 if call == "read" else 1))
+    return {plain: load, f"shared-{call}-groups-{n}": dataclasses.replace(
+        load, title=f"{call}s beside {n} busy group{plural}", goal=1.2, judged="slowdown",
+        baseline=plain)}
+
+
 READ = (1, 0)
 # latency_guest.sh runs them.  The first two check the model itself.
 LOADS = {
@@ -66,19 +86,24 @@ LOADS = {
     **writers(65, 1.25),
     **writers(100, 1.25),
     **writers(128, 1.25),
-    **writers(200, 1.25),
+    **crowd(200, 1.15, on_lan=1.25),
     "random": Load("random arrivals", 1.25, systems=ALL),
     "pausing": only_on("cloud", "32 writers that pause for 1 ms", None, ALL),
     "follower-writer": Load("1 writer on a follower", systems=NO_LIBRAFT),
-    "read": Load("a read on the leader", systems=ALL, limit=READ),
+    "read": Load("a read on the leader", judged="mean_ms", systems=ALL, limit=READ,
+                 goals={"wan api": 40.1}),
     "follower-read": Load("a read on a follower", 1.05, systems=NO_LIBRAFT, limit=READ),
     "read-after-write": Load("a follower's read right after a write", 1.05, limit=READ),
-    "random-reads": Load("random reads on the leader", 1.45, systems=ALL, limit=READ),
+    "random-reads": Load("random reads on the leader", 1.45, systems=ALL, limit=READ,
+                         goals={"cloud api": 1.10}),
     "follower-random-reads": Load("random reads on a follower", 1.45, systems=NO_LIBRAFT,
-                                  limit=READ),
+                                  limit=READ, goals={"cloud api": 1.10}),
     "visible": Load("a follower's reader sees a lone command", 0.5, "mean_ms", ("lan",),
                     limit=(1.5, 1)),
-    "large": only_on("wan", "256 KiB once a second", 85, ("ko", "libraft")),
+    **crowd(150, 1.25),
+    **crowd(300, 1.25),
+    **crowd(500, 1.25),
+    "large": only_on("wan", "256 KiB once a second", 44.7, ("ko", "libraft")),
     "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ("api", "etcd"), "p99_ms"),
     "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ("api", "etcd")),
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
@@ -95,6 +120,13 @@ LOADS = {
     **sick("rerouted", ("ko", "libraft", "etcd"), lossy=("a lossy follower, a longer route", 0.95)),
     **sick("leader", ("ko", "etcd"),
            lossy=("the leader loses 10 %", 0.35), narrow=("the leader has 2 Mbit/s", None)),
+    "shared-alone": only_on("lan", "1 writer under mq-deadline", 1.00, ("ko",), "ratio"),
+    **neighbour("read", 1),
+    **neighbour("read", 2),
+    **neighbour("fsync", 1),
+    **neighbour("fsync", 2),
+    "shared-bulk": only_on("lan", "elections beside a bulk writer", 0, ("ko",), "elections"),
+    "shared-bulk-realtime": only_on("lan", "the same with realtime_io", 0, ("ko",), "elections"),
 }
 
 # etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.
@@ -103,8 +135,7 @@ LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read")
 # The reason for each goal that is missed or barely met, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
 KNOWN_MISSES = {
-    # After other loads, these writers sometimes fall into a better rhythm, so they get a new group.
-    "cloud writers-200": "a follower writes the first message of 64 commands, and the rest wait",
+    "lan shared-bulk": "mq-deadline serves a sequential writer first, for up to five seconds",
 }
 
 
@@ -114,9 +145,10 @@ def runs_on(network: str, system: str, name: str) -> bool:
     return network in LOADS[name].networks and system in LOADS[name].systems
 
 
-def has_goal(network: str, system: str, name: str) -> bool:
+def goal_of(network: str, system: str, name: str) -> float | None:
     load = LOADS[name]
-    return load.goal is not None and network in load.goal_on and system == load.systems[0]
+    usual = load.goal if network in load.goal_on and system == load.systems[0] else None
+    return load.goals.get(f"{network} {system}", usual)
 
 
 def reason_for_miss(network: str, name: str) -> str:
@@ -138,7 +170,7 @@ def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
     for network in networks:
         for system in systems:
             loads = [name for name in names if runs_on(network, system, name)
-                     and (not goals or has_goal(network, system, name))]
+                     and (not goals or goal_of(network, system, name) is not None)]
             needed = {*loads, *(LOADS[name].baseline for name in loads)}
             if loads:
                 boots.append([network, system, *(name for name in LOADS if name in needed)])
@@ -156,7 +188,7 @@ def main() -> None:
     args = parser.parse_args()
     if args.list:
         for name, load in LOADS.items():
-            print(f"  {name:23}{load.title:41}{' '.join(load.networks):15}{' '.join(load.systems)}")
+            print(f"  {name:25}{load.title:41}{' '.join(load.networks):15}{' '.join(load.systems)}")
     else:
         for boot in plan(args.words, args.peers, args.goals):
             print(*boot)

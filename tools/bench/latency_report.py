@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 sys.dont_write_bytecode = True
-from latency_plan import (LOADS, NETWORKS, PEER_OF, SYSTEMS, has_goal,  # noqa: E402
+from latency_plan import (LOADS, NETWORKS, PEER_OF, SYSTEMS, goal_of,  # noqa: E402
                           reason_for_miss)
 from rst import table, title  # noqa: E402
 
@@ -48,6 +48,8 @@ class Figures:
     per_second: int | None = None
     mb_per_s: float | None = None
     share: float | None = None
+    slowdown: float | None = None
+    elections: int | None = None
 
 
 # A load that has failed has no figures.
@@ -67,17 +69,19 @@ def figures_of(result: dict[str, Any]) -> Figures | None:
                    round(result["p99_ns"] / 1e6, 3) if "p99_ns" in result else None,
                    result["per_second"] if has_rate else None,
                    round(result["done"] * result["size"] * 1e3 / result["elapsed_ns"])
-                   if is_bulk else None)
+                   if is_bulk else None, elections=result.get("elections"))
 
 
-def with_share(row: Row, results: Results) -> Figures | None:
+def with_baseline(row: Row, results: Results) -> Figures | None:
     figures, baseline = results[row], LOADS[row.load].baseline
     if not figures or not baseline:
         return figures
-    dead = results[row._replace(load=baseline)]
-    if not dead or not dead.per_second or figures.per_second is None:
+    other = results[row._replace(load=baseline)]
+    if other and LOADS[row.load].judged == "slowdown":
+        return dataclasses.replace(figures, slowdown=round(figures.mean_ms / other.mean_ms, 2))
+    if not other or not other.per_second or figures.per_second is None:
         return None
-    return dataclasses.replace(figures, share=round(figures.per_second / dead.per_second, 2))
+    return dataclasses.replace(figures, share=round(figures.per_second / other.per_second, 2))
 
 
 def read_run(directory: Path) -> Results:
@@ -91,7 +95,7 @@ def read_run(directory: Path) -> Results:
         found[Row(result["network"], result["system"], result["load"])].append(figures_of(result))
     best = {row: min(filter(None, tries), key=lambda f: f.mean_ms) if tries and all(tries) else None
             for row, tries in found.items()}
-    return {row: with_share(row, best) for row in best}
+    return {row: with_baseline(row, best) for row in best}
 
 
 def read_record(path: Path) -> tuple[dict[str, str], Results]:
@@ -143,6 +147,8 @@ def judged(row: Row, figures: Figures) -> float:
 
 def with_unit(row: Row, value: float) -> str:
     unit = LOADS[row.load].judged
+    if unit == "elections":
+        return f"{value:.0f}"
     if unit == "mb_per_s":
         return f"{value:.0f} MB/s"
     return f"{ms(value)} ms" if unit.endswith("_ms") else f"{value:.2f}"
@@ -158,13 +164,14 @@ def meets(row: Row, figures: Figures, bound: float) -> bool:
 
 def label(row: Row) -> str:
     load = LOADS[row.load]
-    return f"{'p99 of ' * (load.judged == 'p99_ms')}{load.title}, {NETWORKS[row.network]}"
+    text = f"{'p99 of ' * (load.judged == 'p99_ms')}{load.title}, {NETWORKS[row.network]}"
+    return text if row.system == load.systems[0] else f"{SYSTEMS[row.system]}: {text}"
 
 
 def goals(results: Results) -> Iterator[tuple[Row, Figures | None, float]]:
     for row, figures in in_order(results):
-        goal = LOADS[row.load].goal
-        if goal and has_goal(*row):
+        goal = goal_of(*row)
+        if goal is not None:
             yield row, figures, goal
 
 
@@ -210,7 +217,7 @@ def print_tables(results: Results, counts: Counts) -> None:
              "failed" if not f else "met" if meets(row, f, goal) else "missed"]
             for row, f, goal in goals(results)]
     if rows:
-        print(title("Goals: the mean latency over its limit, a time, a rate, or its share").lstrip()
+        print(title("Goals: a latency over its limit or baseline, or another figure").lstrip()
               + table(["load", "measured", "goal", "result"], rows))
 
 

@@ -1,0 +1,59 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # latency_guest.sh sets the variables
+# latency_neighbours.sh - the loads of latency_guest.sh in which the leader shares its disk with other
+# programs. The disks use mq-deadline, the default scheduler for SATA.
+
+io_scheduler() {
+	local i
+	for i in 1 2 3; do echo "$1" >/sys/block/model$i/queue/scheduler || return; done
+}
+
+# neighbour read|fsync: uncached reads of 4 KiB, or appends of that size, each with a journal commit.
+neighbour() {
+	local count=50 file=/lab/$leader/neighbour began=${EPOCHREALTIME/./}
+	case $1 in
+	read) dd if="$file" of=/dev/null bs=4k count=$count iflag=direct status=none ;;
+	fsync) dd if=/dev/zero of="$file" bs=4k count=$count oflag=sync,append conv=notrunc status=none ;;
+	esac && echo "{\"done\":$count,\"failed\":0,\"unknown\":0,\"mean_ns\":$(((${EPOCHREALTIME/./} - began) * 1000 / count))}"
+}
+
+disk_writes() { awk '{ print $5 }' "/sys/block/model$leader/stat"; }
+
+# beside_writers read|fsync groups|programs 1|2: each group or program makes one durable write after
+# the other, which is 100 writes in 0.1 seconds.
+beside_writers() {
+	local names=(g h) name i writes status=1
+	dd if=/dev/zero of="/lab/$leader/neighbour" bs=1M count=1 conv=fsync status=none || return
+	if [ "$2 $3" = "groups 2" ]; then
+		RAFT_LOG=/lab/%n/$1.log raft_conf h 3 -s 16M Heartbeat=100ms
+		raft_up h 1 2 3 && raft_wait_leader h 1 2 3 >/dev/null || return
+	fi
+	for name in "${names[@]:0:$3}"; do
+		case $2 in
+		groups) in_background "$leader" "$RAFT_TOOLS/raft-bench" propose -g "$name" -s 1900 -t 32 -r 2000 -T 3 ;;
+		programs) in_background "$leader" "$RAFT_TOOLS/raft-bench" fsync "/lab/$leader" -T 3 ;;
+		esac >/dev/null
+	done
+	nap 0.05
+	writes=$(disk_writes)
+	nap 0.1
+	writes=$(($(disk_writes) - writes))
+	if ((writes < 95 * $3)); then
+		say "the $2 have made only $writes writes"
+	elif neighbour "$1"; then
+		status=0
+	fi
+	end_processes
+	[ "$2 $3" != "groups 2" ] || for i in 1 2 3; do ctl $i down h --no-transfer; done
+	return $status
+}
+
+# The bulk write lasts longer than the five seconds for which mq-deadline may postpone another write.
+beside_bulk_writer() {
+	local term result
+	term=$(ko_term)
+	dd if=/dev/zero of="/lab/$leader/bulk" bs=1M count=800 conv=fsync status=none &
+	result=$(on "$leader" propose -t 64 -r 50 -T 7) && wait $! &&
+		echo "{\"elections\":$(($(ko_term) - term)),${result#\{}"
+}
