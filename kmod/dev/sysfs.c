@@ -11,9 +11,8 @@
  * allocates memory, takes mutexes and wakes user space.  Attributes show the group's published
  * state, and never query the owner thread.
  *
- * role, term, leader, commit, applied, failed and config_index can be polled (POLLPRI).  commit and
- * applied wake pollers at most ten times a second, because they can change ten thousand times a
- * second.
+ * The attributes in sysfs_pollable[] can be polled (POLLPRI).  commit and applied wake pollers at
+ * most ten times a second, because they can change ten thousand times a second.
  */
 #include <linux/atomic.h>
 #include <linux/device.h>
@@ -509,6 +508,29 @@ int raft_sysfs_add(struct raft_group *g)
 	return 0;
 }
 
+static const char * const sysfs_pollable[] = {
+	"role", "term", "leader", "failed", "commit", "applied", "config_index", "snapshot_wanted",
+};
+
+/*
+ * Removing an attribute does not wake its pollers.  Notify them after the removal, because a poller
+ * that was woken earlier could read the old value and sleep again.
+ */
+static void sysfs_unregister_and_wake(struct device *dev)
+{
+	struct kernfs_node *nodes[ARRAY_SIZE(sysfs_pollable)];
+	int i;
+
+	for (i = 0; i < ARRAY_SIZE(nodes); i++)
+		nodes[i] = sysfs_get_dirent(dev->kobj.sd, sysfs_pollable[i]);
+	device_unregister(dev);
+	for (i = 0; i < ARRAY_SIZE(nodes); i++) {
+		if (nodes[i])
+			sysfs_notify_dirent(nodes[i]);
+		sysfs_put(nodes[i]);
+	}
+}
+
 /**
  * raft_sysfs_del() - take a group out of sysfs
  * @g: the group, which must have stopped publishing its state
@@ -527,7 +549,7 @@ void raft_sysfs_del(struct raft_group *g)
 	raft_watcher_end(&g->watchers, &s->watcher);
 	cancel_delayed_work_sync(&s->commit_work);
 	raft_sysfs_peers_del(&s->peers);
-	device_unregister(&s->dev);
+	sysfs_unregister_and_wake(&s->dev);
 	raft_group_put(g);
 }
 
