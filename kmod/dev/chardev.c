@@ -182,17 +182,19 @@ static struct raft_ticket *ticket_for_poll(struct file *file, const poll_table *
 
 static __poll_t chardev_poll(struct file *file, poll_table *wait)
 {
-	struct raft_group *g = raft_file_group(file);
+	struct raft_group *g;
 	__poll_t mask = 0;
 	int state;
 
-	/* Without a group, nothing would wake the poller.  read() and write() also fail at once. */
+	/* epoll joins the wait queue only in its first call, when the file may have no group. */
+	raft_file_poll_wait(file, wait);
+	g = raft_file_group(file);
 	if (IS_ERR(g))
 		return EPOLLERR;
 
 	if (awaits_snapshot_request(wait))
 		raft_file_note_sign(file, RAFT_SIGN_POLLS);
-	raft_file_poll_wait(file, wait);
+	raft_file_watch(file, poll_requested_events(wait));
 	state = raft_group_ended(g);
 	if (state)
 		mask |= EPOLLERR;

@@ -99,10 +99,13 @@ static struct raft_group *file_set(struct raft_file *rf, struct raft_group *g)
 {
 	struct raft_group *old = cmpxchg(&rf->group, NULL, g);
 
-	if (!old)
-		return g;
-	raft_group_put(g);
-	return old;
+	if (old) {
+		raft_group_put(g);
+		return old;
+	}
+	/* Earlier pollers must poll again, to start watching the group. */
+	wake_up_all(&rf->watcher.wait);
+	return g;
 }
 
 /**
@@ -544,14 +547,19 @@ bool raft_file_has_record(struct file *file)
 	return true;
 }
 
-/* poll_wait() for an attached file: watch the changes that concern the requested events. */
 void raft_file_poll_wait(struct file *file, poll_table *wait)
 {
-	__poll_t events = poll_requested_events(wait);
+	struct raft_file *rf = file->private_data;
+
+	poll_wait(file, &rf->watcher.wait, wait);
+}
+
+/* Have the pollers of an attached file woken for the changes that concern @events. */
+void raft_file_watch(struct file *file, __poll_t events)
+{
 	struct raft_file *rf = file->private_data;
 	struct raft_watchers *ws = &rf->group->watchers;
 
-	poll_wait(file, &rf->watcher.wait, wait);
 	/* Event loops rely on an EPOLLOUT edge for each commit and each new leader. */
 	if (events & (EPOLLOUT | EPOLLWRNORM)) {
 		raft_watch(ws, &rf->watcher, RAFT_TOPIC_ANY, 0);

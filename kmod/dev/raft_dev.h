@@ -54,6 +54,7 @@ struct raft_proposing raft_file_proposing(struct file *file, struct raft_command
 int raft_file_entry(struct file *file, u64 index, struct raft_entry *e);
 ssize_t raft_file_read(struct file *file, struct iov_iter *to, bool nowait, u64 *until);
 void raft_file_poll_wait(struct file *file, struct poll_table_struct *wait);
+void raft_file_watch(struct file *file, __poll_t events);
 bool raft_file_has_record(struct file *file);
 loff_t raft_file_seek(struct file *file, u64 to);
 void raft_file_show(struct seq_file *m, struct file *file);
