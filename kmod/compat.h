@@ -95,7 +95,7 @@ static inline bool raft_kiocb_is_uring(struct kiocb *iocb)
 
 /*
  * The callbacks of struct class got a const struct device * in 6.2 (dev_uevent,
- * namespace); the type itself is asked, not the version.
+ * devnode, namespace); the type itself is asked, not the version.
  */
 #define raft_class_device(cb, old)					\
 	typeof(__builtin_choose_expr(					\
@@ -104,6 +104,8 @@ static inline bool raft_kiocb_is_uring(struct kiocb *iocb)
 #define raft_uevent_device						\
 	raft_class_device(dev_uevent,					\
 			  int (*)(struct device *, struct kobj_uevent_env *))
+#define raft_devnode_device						\
+	raft_class_device(devnode, char *(*)(struct device *, umode_t *))
 #define raft_namespace_device						\
 	raft_class_device(namespace, const void *(*)(struct device *))
 

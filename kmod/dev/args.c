@@ -10,6 +10,7 @@
 #include <linux/cred.h>
 #include <linux/err.h>
 #include <linux/fs.h>
+#include <linux/major.h>
 #include <linux/printk.h>
 #include <linux/stddef.h>
 #include <linux/string.h>
@@ -184,19 +185,29 @@ struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
 	return err ? ERR_PTR(err) : g;
 }
 
+/*
+ * Was @file opened as /dev/raft-NAME/log?  Such a file allows no administration even with
+ * capabilities, because a container that has CAP_NET_ADMIN for its own network passes capable().
+ */
+bool raft_is_group_device(const struct file *file)
+{
+	return imajor(file_inode(file)) != MISC_MAJOR;
+}
+
 /**
  * raft_may_start() - check whether the caller may start and stop groups in a namespace
+ * @file: an open device
  * @net: network namespace
  *
  * The kernel does I/O on the log with its own credentials.  The caller therefore needs
  * CAP_SYS_ADMIN in the initial user namespace, as well as CAP_NET_ADMIN in the user namespace that
  * owns @net.
  *
- * Return: true if the caller has both capabilities.
+ * Return: true if the caller has both capabilities, and @file is not a group's device.
  */
-bool raft_may_start(const struct net *net)
+bool raft_may_start(const struct file *file, const struct net *net)
 {
-	return ns_capable(net->user_ns, CAP_NET_ADMIN) &&
+	return !raft_is_group_device(file) && ns_capable(net->user_ns, CAP_NET_ADMIN) &&
 	       capable(CAP_SYS_ADMIN);
 }
 
@@ -214,7 +225,7 @@ int raft_may_admin(const struct file *file)
 {
 	if (!(file->f_mode & FMODE_WRITE))
 		return -EBADF;
-	return capable(CAP_NET_ADMIN) ? 0 : -EPERM;
+	return !raft_is_group_device(file) && capable(CAP_NET_ADMIN) ? 0 : -EPERM;
 }
 
 /**

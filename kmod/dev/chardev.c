@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * chardev.c - /dev/raft: the device, and how its files are read, written and polled.
+ * chardev.c - /dev/raft, and the file operations that it shares with the groups' devices.
  *
  * This file implements the blocking in read(); the state of each open file is in file.c.  The code
  * runs in process context and may sleep.  Several threads may use one file concurrently.  It never
@@ -12,7 +12,6 @@
 #include <linux/fs.h>
 #include <linux/miscdevice.h>
 #include <linux/module.h>
-#include <linux/namei.h>
 #include <linux/poll.h>
 #include <linux/uio.h>
 #include <linux/wait.h>
@@ -211,9 +210,19 @@ static __poll_t chardev_poll(struct file *file, poll_table *wait)
 	return mask;
 }
 
+static int chardev_open(struct inode *inode, struct file *file)
+{
+	const char *name;
+
+	if (!raft_is_group_device(file))
+		return raft_file_open(file, NULL);
+	name = raft_group_device_name(iminor(inode));
+	return name ? raft_file_open(file, name) : -ENXIO;
+}
+
 static const struct file_operations chardev_fops = {
 	.owner = THIS_MODULE,
-	.open = raft_file_open,
+	.open = chardev_open,
 	.flush = raft_file_flush,
 	.release = raft_file_release,
 	.read_iter = chardev_read,
@@ -234,44 +243,30 @@ static struct miscdevice chardev_misc = {
 	.mode = 0600,
 };
 
-/*
- * Warn if /dev/raft is not this device.  A shell redirection before the module is loaded creates a
- * regular file, which the device node does not replace.  Commands written to that file are lost.
- */
-static void check_node(void)
-{
-	const struct inode *inode;
-	struct path path;
-
-	/* A missing device node is fine: it may be created later, or under another path. */
-	if (kern_path("/dev/raft", LOOKUP_FOLLOW, &path))
-		return;
-	inode = d_backing_inode(path.dentry);
-	if (!S_ISCHR(inode->i_mode) ||
-	    inode->i_rdev != chardev_misc.this_device->devt)
-		pr_warn("/dev/raft is not this device, so commands written there are lost: move it away, and load the module again\n");
-	path_put(&path);
-}
-
 /**
- * raft_chardev_init() - register /dev/raft
+ * raft_chardev_init() - register /dev/raft, and the major number of the groups' devices
  *
  * The device can be opened before this returns, so the rest of the module must be ready.
  *
  * Context: module init.
- * Return: 0, or an error from misc_register().
+ * Return: 0, or a negative errno.
  */
 int raft_chardev_init(void)
 {
-	int err = misc_register(&chardev_misc);
+	int err = raft_group_device_init(&chardev_fops);
 
-	if (!err)
-		check_node();
+	if (err)
+		return err;
+	err = misc_register(&chardev_misc);
+	if (err)
+		raft_group_device_exit();
+	else
+		raft_device_check_path("/dev/" KBUILD_MODNAME, chardev_misc.this_device->devt);
 	return err;
 }
 
 /**
- * raft_chardev_exit() - remove /dev/raft
+ * raft_chardev_exit() - remove /dev/raft and the groups' devices
  *
  * No file can be open at this point, because an open file pins the module.
  *
@@ -280,4 +275,5 @@ int raft_chardev_init(void)
 void raft_chardev_exit(void)
 {
 	misc_deregister(&chardev_misc);
+	raft_group_device_exit();
 }

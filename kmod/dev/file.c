@@ -44,6 +44,7 @@
  * @lock: held while records are copied or read from disk, but not while waiting for new records.
  *	It can be held for a long time, so readers wait for it killably, and poll() never waits
  * @net: the opener's network namespace; constant.  A passive reference, so it may be dead
+ * @confined_to: for a group's device, the only name that the file can attach to; otherwise NULL
  * @group: the attached group, with a reference.  NULL until first use, then set once by cmpxchg()
  * @boot: the node's incarnation when it last assigned a serial to this file, or 0; lockless
  * @cursor: [lock] next index to read; poll() and fdinfo read it without the lock
@@ -64,6 +65,7 @@
 struct raft_file {
 	struct mutex lock; /* see above */
 	struct net *net;
+	const char *confined_to;
 	struct raft_group *group;
 	u64 boot;
 	u64 cursor;
@@ -81,11 +83,16 @@ struct raft_file {
 	atomic_t signs;
 };
 
-/* Look up group @name in the namespace where @rf was opened.  Returns a reference, or NULL. */
+/* Look up group @name among the groups that @rf may use.  Returns a reference, or NULL. */
 static struct raft_group *file_find(struct raft_file *rf, const char *name)
 {
 	struct raft_group *g;
 
+	if (rf->confined_to) {
+		if (*name && strcmp(name, rf->confined_to))
+			return NULL;
+		return raft_netns_find(&init_net, rf->confined_to);
+	}
 	/* A dead namespace has stopped its groups and freed their list. */
 	if (!maybe_get_net(rf->net))
 		return NULL;
@@ -121,7 +128,7 @@ struct raft_group *raft_file_group(struct file *file)
 
 	if (g)
 		return g;
-	g = file_find(rf, NULL);
+	g = file_find(rf, "");
 	return g ? file_set(rf, g) : ERR_PTR(-ENODEV);
 }
 
@@ -620,8 +627,8 @@ void raft_file_show(struct seq_file *m, struct file *file)
 			   g->params.ioc.name, READ_ONCE(rf->cursor));
 }
 
-/* Handle open() of /dev/raft.  The new file is not attached to a group yet. */
-int raft_file_open(struct inode *inode, struct file *file)
+/* Handle open() of the device of the group @confined_to, or with NULL of /dev/raft. */
+int raft_file_open(struct file *file, const char *confined_to)
 {
 	struct raft_file *rf;
 
@@ -639,6 +646,10 @@ int raft_file_open(struct inode *inode, struct file *file)
 	/* The cursor counts log entries, not bytes: pread() has no meaning. */
 	file->f_mode &= ~(FMODE_PREAD | FMODE_PWRITE);
 	file->f_mode |= FMODE_NOWAIT;
+	rf->confined_to = confined_to;
+	/* Succeed even if the group is stopped: programs take a failed open for a stale device. */
+	if (confined_to)
+		raft_file_attach(file, confined_to);
 	return 0;
 }
 

@@ -30,7 +30,7 @@
 
 #define RAFT_WAIT_FOR_EVER	U32_MAX
 
-static long raft_ioctl_features(void __user *arg)
+static long raft_ioctl_features(struct file *file, void __user *arg)
 {
 	struct raft_ioc_features f;
 	int err;
@@ -44,6 +44,7 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_READ | RAFT_FEATURE_SET | RAFT_FEATURE_LIVE_QUORUM |
 		     RAFT_FEATURE_PROGRESS | RAFT_FEATURE_OVERRIDE | RAFT_FEATURE_STALLED |
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN | RAFT_FEATURE_LOG_RESERVE |
+		     RAFT_FEATURE_GROUP_DEVICE |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT | RAFT_FEATURE_HEALTH |
 		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
 		     RAFT_FEATURE_FIT | RAFT_FEATURE_FIT_RANK | RAFT_GATE_FEATURES |
@@ -51,6 +52,8 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_STATE_MACHINE | RAFT_FEATURE_CONGESTION | RAFT_FAULT_FEATURES;
 	f.command_max = RAFT_COMMAND_MAX;
 	f.nodes_max = RAFT_NODES_MAX;
+	if (raft_is_group_device(file))
+		f.features |= RAFT_FEATURE_CONFINED;
 	return raft_args_out(arg, &f, sizeof(f));
 }
 
@@ -68,13 +71,13 @@ static int take_name(struct raft_ioc_name *n, void __user *arg, u32 flags)
 	return 0;
 }
 
-static long raft_ioctl_stop(void __user *arg)
+static long raft_ioctl_stop(struct file *file, void __user *arg)
 {
 	struct net *net = current->nsproxy->net_ns;
 	struct raft_ioc_name n;
 	int err;
 
-	if (!raft_may_start(net))
+	if (!raft_may_start(file, net))
 		return -EPERM;
 	err = take_name(&n, arg, 0);
 	if (err)
@@ -262,11 +265,11 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 		return -ENOTTY;
 	switch (_IOC_NR(cmd)) {
 	case _IOC_NR(RAFT_IOC_FEATURES):
-		return raft_ioctl_features(p);
+		return raft_ioctl_features(file, p);
 	case _IOC_NR(RAFT_IOC_START):
-		return raft_ioctl_start(p);
+		return raft_ioctl_start(file, p);
 	case _IOC_NR(RAFT_IOC_STOP):
-		return raft_ioctl_stop(p);
+		return raft_ioctl_stop(file, p);
 	case _IOC_NR(RAFT_IOC_ATTACH):
 		return raft_ioctl_attach(file, p);
 	case _IOC_NR(RAFT_IOC_PROPOSE):

@@ -179,18 +179,19 @@ static int start_prepare(struct net *net, struct raft_group_params *p,
 
 /**
  * raft_ioctl_start() - handle RAFT_IOC_START
+ * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_start
  *
  * Context: process.  Sleeps until the log is recovered.
  * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
-long raft_ioctl_start(void __user *arg)
+long raft_ioctl_start(struct file *file, void __user *arg)
 {
 	struct net *net = current->nsproxy->net_ns;
 	struct raft_group_params *p;
 	int err;
 
-	if (!raft_may_start(net))
+	if (!raft_may_start(file, net))
 		return -EPERM;
 	p = kzalloc(sizeof(*p), GFP_KERNEL);
 	if (!p)

@@ -81,6 +81,9 @@ static int group_begin(struct raft_netns *ns, struct raft_group *g,
 	err = raft_group_open(g, &ns->owners, files);
 	if (err)
 		return err;
+	/* The device must exist when the group's uevents start programs. */
+	if (net_eq(g->net, &init_net))
+		raft_group_device_add(g->params.ioc.name);
 	err = raft_sysfs_add(g);
 	if (err) {
 		raft_group_close(g);

@@ -30,13 +30,20 @@ struct raft_published;
 struct raft_sysfs_peer;
 struct seq_file;
 
+/* group_device.c: /dev/raft-NAME/log */
+int raft_group_device_init(const struct file_operations *fops);
+void raft_group_device_exit(void);
+void raft_group_device_add(const char *name);
+const char *raft_group_device_name(unsigned int minor);
+void raft_device_check_path(const char *name, dev_t devt);
+
 /* netns.c: the groups of a network namespace */
 int raft_netns_start(struct net *net, struct raft_group_params *params);
 int raft_netns_stop(struct net *net, const char *name);
 struct raft_group *raft_netns_find(struct net *net, const char *name);
 
 /* file.c: an open /dev/raft */
-int raft_file_open(struct inode *inode, struct file *file);
+int raft_file_open(struct file *file, const char *confined_to);
 int raft_file_release(struct inode *inode, struct file *file);
 int raft_file_attach(struct file *file, const char *name);
 struct raft_group *raft_file_group(struct file *file);
@@ -83,13 +90,14 @@ int raft_args_keys(struct raft_keys **keys, const char *what, u64 from, u32 n,
 int raft_outcome_take(const struct raft_outcome *oc, size_t min);
 struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
 				      struct file *file);
-bool raft_may_start(const struct net *net);
+bool raft_is_group_device(const struct file *file);
+bool raft_may_start(const struct file *file, const struct net *net);
 int raft_may_admin(const struct file *file);
 int raft_may_apply(const struct raft_group *g);
 
 /* ioctl.c and ioctl_*.c: the dispatcher and the handlers */
 long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg);
-long raft_ioctl_start(void __user *arg);
+long raft_ioctl_start(struct file *file, void __user *arg);
 long raft_ioctl_status(struct file *file, void __user *arg);
 long raft_ioctl_members(struct file *file, void __user *arg);
 long raft_ioctl_override(struct file *file, void __user *arg);

@@ -6,6 +6,7 @@
 #include "dev/chardev.c"
 #include "dev/debugfs.c"
 #include "dev/file.c"
+#include "dev/group_device.c"
 #include "dev/ioctl.c"
 #include "dev/ioctl_admin.c"
 #include "dev/ioctl_fence.c"

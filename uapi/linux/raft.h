@@ -8,6 +8,10 @@
  * A group is one replicated log.  An open /dev/raft is bound to one group until it is closed: the
  * only group in its network namespace, or the one named by RAFT_IOC_ATTACH.
  *
+ * An open /dev/raft-NAME/log is confined to the group NAME of the initial network namespace.  It
+ * has the same calls, but ATTACH fails with ENODEV for another name.  START, STOP, MEMBERS,
+ * TRANSFER, SET, JOIN, OVERRIDE, GATE, and FENCE with a flag fail with EPERM, even for root.
+ *
  * Each structure begins with its size.  Trailing fields that the module does not know must be zero
  * (E2BIG), and missing ones are treated as zero.  Reserved fields and unknown flags must be zero
  * (EINVAL).
@@ -205,6 +209,8 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_PROGRESS	0x800000	/* RAFT_IOC_PROGRESS */
 #define RAFT_FEATURE_STALLED	0x1000000	/* RAFT_PEER_STALLED */
 #define RAFT_FEATURE_LOG_RESERVE 0x2000000	/* a full log refuses only commands */
+#define RAFT_FEATURE_GROUP_DEVICE 0x4000000	/* /dev/raft-NAME/log, RAFT_STATUS_UNNAMED */
+#define RAFT_FEATURE_CONFINED	0x8000000	/* this open file is a /dev/raft-NAME/log */
 /* RAFT_STATUS_LOG_MOVED, _DISK_BAD and _DISK_SLOW; RAFT_PEER_LOSSY, _FLAPPING and _DISK_BAD */
 #define RAFT_FEATURE_HEALTH	0x10000000
 

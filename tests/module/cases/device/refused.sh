@@ -187,7 +187,7 @@ t_features() {
 	announced=$(ns 1 "$RAFT_TOOLS/raftctl" --version | grep -oP 'features \K0x\w+')
 	grep -oP '^#define RAFT_FEATURE_\K\w+\s+0x\w+' "$TOP/uapi/linux/raft.h" >"$TMP/features"
 	while read -r name bit; do
-		[ "$name" = FAULTS ] || ((announced & bit)) || fail "the mask in kmod/dev/ioctl.c lacks RAFT_FEATURE_$name"
+		[[ $name == @(FAULTS|CONFINED) ]] || ((announced & bit)) || fail "the mask in kmod/dev/ioctl.c lacks RAFT_FEATURE_$name"
 	done <"$TMP/features"
 }
 t "the module announces each feature of raft.h" t_features 1
