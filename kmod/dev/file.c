@@ -58,6 +58,7 @@
  * @prefetch: fills @lookup for a reader that must not sleep
  * @memcg: the opener's cgroup, which is charged for the buffers of @prefetch
  * @prefetch_error: [lock] error from @prefetch, reported by the next read that must not sleep
+ * @unnamed: the file was attached without a name, and counts in @group->unnamed_files
  * @sessions: the file was attached with RAFT_ATTACH_SESSIONS; lockless
  * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
  * @signs: RAFT_SIGN_* bits: ways in which the file's user has behaved like a state machine
@@ -78,6 +79,7 @@ struct raft_file {
 	struct work_struct prefetch;
 	struct mem_cgroup *memcg;
 	int prefetch_error;
+	bool unnamed;
 	bool sessions;
 	bool machine;
 	atomic_t signs;
@@ -102,13 +104,17 @@ static struct raft_group *file_find(struct raft_file *rf, const char *name)
 }
 
 /* Attach @rf to @g unless already attached.  Consumes the reference to @g.  Returns @rf's group. */
-static struct raft_group *file_set(struct raft_file *rf, struct raft_group *g)
+static struct raft_group *file_set(struct raft_file *rf, struct raft_group *g, bool named)
 {
 	struct raft_group *old = cmpxchg(&rf->group, NULL, g);
 
 	if (old) {
 		raft_group_put(g);
 		return old;
+	}
+	if (!named && !rf->confined_to) {
+		WRITE_ONCE(rf->unnamed, true);
+		atomic_inc(&g->unnamed_files);
 	}
 	/* Earlier pollers must poll again, to start watching the group. */
 	wake_up_all(&rf->watcher.wait);
@@ -129,7 +135,7 @@ struct raft_group *raft_file_group(struct file *file)
 	if (g)
 		return g;
 	g = file_find(rf, "");
-	return g ? file_set(rf, g) : ERR_PTR(-ENODEV);
+	return g ? file_set(rf, g, false) : ERR_PTR(-ENODEV);
 }
 
 /**
@@ -147,7 +153,7 @@ int raft_file_attach(struct file *file, const char *name)
 
 	if (!g)
 		return -ENODEV;
-	return file_set(rf, g) == g ? 0 : -EBUSY;
+	return file_set(rf, g, *name) == g ? 0 : -EBUSY;
 }
 
 /* Handle RAFT_ATTACH_SESSIONS. */
@@ -616,6 +622,13 @@ loff_t raft_file_seek(struct file *file, u64 to)
 	return ret;
 }
 
+static const char *file_bound_by(const struct raft_file *rf)
+{
+	if (rf->confined_to)
+		return "device";
+	return READ_ONCE(rf->unnamed) ? "default" : "name";
+}
+
 /* Print the file's group and cursor in /proc/PID/fdinfo. */
 void raft_file_show(struct seq_file *m, struct file *file)
 {
@@ -623,8 +636,8 @@ void raft_file_show(struct seq_file *m, struct file *file)
 	const struct raft_group *g = READ_ONCE(rf->group);
 
 	if (g)
-		seq_printf(m, "raft-group:\t%s\nraft-cursor:\t%llu\n",
-			   g->params.ioc.name, READ_ONCE(rf->cursor));
+		seq_printf(m, "raft-group:\t%s\nraft-cursor:\t%llu\nraft-bound-by:\t%s\n",
+			   g->params.ioc.name, READ_ONCE(rf->cursor), file_bound_by(rf));
 }
 
 /* Handle open() of the device of the group @confined_to, or with NULL of /dev/raft. */
@@ -676,6 +689,8 @@ int raft_file_release(struct inode *inode, struct file *file)
 	cancel_work_sync(&rf->prefetch);
 	mem_cgroup_put(rf->memcg);
 	raft_lookup_free(rf->lookup);
+	if (rf->unnamed)
+		atomic_dec(&rf->group->unnamed_files);
 	if (rf->machine)
 		raft_state_machine_detach(rf->group);
 	if (rf->group) {

@@ -376,6 +376,8 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 	s.state |= raft_disk_health_state(g);
 	if (READ_ONCE(g->rejoined))
 		s.state |= RAFT_STATUS_REJOINED;
+	if (raft_netns_is_ambiguous(g))
+		s.state |= RAFT_STATUS_UNNAMED;
 	raft_status_snapshot(&s, g);
 	raft_gate_status(g, &s);
 	err = raft_status_peers(&s, g, pub, s.n_peers);

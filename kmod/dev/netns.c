@@ -73,6 +73,40 @@ static void netns_unlink(struct raft_netns *ns, struct raft_group *g)
 	mutex_unlock(&ns->lock);
 }
 
+static void netns_set_state(struct raft_netns *ns, struct raft_group *g,
+			    enum raft_group_state state)
+{
+	unsigned int running = 0;
+	struct raft_group *it;
+
+	lockdep_assert_held(&ns->lock);
+	g->state = state;
+	list_for_each_entry(it, &ns->groups, node)
+		running += it->state == RAFT_GROUP_RUNNING;
+	list_for_each_entry(it, &ns->groups, node)
+		WRITE_ONCE(it->has_neighbour, it->state == RAFT_GROUP_RUNNING && running > 1);
+}
+
+/*
+ * Would a program of @g attach to another group if it restarted while @g is stopped?  That only
+ * causes a warning, because a script may switch groups in this way on purpose.
+ */
+bool raft_netns_is_ambiguous(const struct raft_group *g)
+{
+	return READ_ONCE(g->has_neighbour) && atomic_read(&g->unnamed_files);
+}
+
+static void netns_warn_of_unnamed(struct raft_netns *ns)
+{
+	struct raft_group *g;
+
+	lockdep_assert_held(&ns->lock);
+	list_for_each_entry(g, &ns->groups, node)
+		if (raft_netns_is_ambiguous(g))
+			pr_warn("%s: a program uses this group without naming it, and may get another group when it restarts: give it its group's name, or /dev/raft-NAME/log\n",
+				g->params.ioc.name);
+}
+
 static int group_begin(struct raft_netns *ns, struct raft_group *g,
 		       const struct raft_group_params *files)
 {
@@ -141,7 +175,8 @@ int raft_netns_start(struct net *net, struct raft_group_params *params)
 	/* The caller's open /dev/raft already pins the module, so this cannot fail. */
 	__module_get(THIS_MODULE);
 	mutex_lock(&ns->lock);
-	g->state = RAFT_GROUP_RUNNING;
+	netns_set_state(ns, g, RAFT_GROUP_RUNNING);
+	netns_warn_of_unnamed(ns);
 	mutex_unlock(&ns->lock);
 	return 0;
 
@@ -206,7 +241,7 @@ static struct raft_group *netns_claim(struct raft_netns *ns, const char *name)
 	g = netns_lookup(ns, name);
 	err = g ? raft_fence_close(g) : -ENODEV;
 	if (!err)
-		g->state = RAFT_GROUP_STOPPING;
+		netns_set_state(ns, g, RAFT_GROUP_STOPPING);
 	mutex_unlock(&ns->lock);
 	return err ? ERR_PTR(err) : g;
 }
@@ -224,7 +259,7 @@ static struct raft_group *netns_claim_last(struct raft_netns *ns)
 		if (it->state == RAFT_GROUP_RUNNING)
 			g = it;
 	if (g)
-		g->state = RAFT_GROUP_STOPPING;
+		netns_set_state(ns, g, RAFT_GROUP_STOPPING);
 	mutex_unlock(&ns->lock);
 	return g;
 }

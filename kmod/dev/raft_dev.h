@@ -41,6 +41,7 @@ void raft_device_check_path(const char *name, dev_t devt);
 int raft_netns_start(struct net *net, struct raft_group_params *params);
 int raft_netns_stop(struct net *net, const char *name);
 struct raft_group *raft_netns_find(struct net *net, const char *name);
+bool raft_netns_is_ambiguous(const struct raft_group *g);
 
 /* file.c: an open /dev/raft */
 int raft_file_open(struct file *file, const char *confined_to);

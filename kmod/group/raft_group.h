@@ -124,6 +124,8 @@ enum raft_group_state {
  * @ref: references: the namespace's list, open files, sysfs
  * @node: [raft_netns.lock] in the list of its namespace
  * @state: [raft_netns.lock] starting, running or stopping
+ * @has_neighbour: [raft_netns.lock, or READ_ONCE()] another group runs in the namespace
+ * @unnamed_files: open files that were attached to the group because it was the only one
  * @end: work item of dev/netns.c that closes the files after the namespace has exited
  * @net: the network namespace; no reference is held, because its exit stops the group
  * @params: the start parameters, without files and keys; constant after creation
@@ -160,6 +162,8 @@ struct raft_group {
 	struct kref ref;
 	struct list_head node;
 	enum raft_group_state state;
+	bool has_neighbour;
+	atomic_t unnamed_files;
 	struct work_struct end;
 	struct net *net;
 	struct raft_group_params params;
