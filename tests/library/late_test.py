@@ -6,6 +6,7 @@ import asyncio
 import codecs
 import contextlib
 import csv
+import gc
 import gzip
 import io
 import multiprocessing.pool
@@ -127,6 +128,45 @@ def test_a_late_write_through_the_state_machine_discards_the_snapshot_or_fails_t
         with raftko.BlockingNode(with_header(slip), "total", twin=Total()) as node:
             for _ in range(5):
                 node.propose(b"1")
+
+
+@short_grace
+def test_an_empty_stream_in_a_list_of_jobs_is_refused():
+    group = raftko.TestGroup(1)
+    machine = total_with(save=lambda self, out: self.jobs.append((out, self.total)), jobs=[])
+    with Pool(1) as housekeeping, raises(OSError, "left its stream to other code"):
+        housekeeping.submit(int).result()
+        with blocking(group, 1, machine) as node:
+            node.propose(b"5")
+            node.snapshot(timeout=10)
+    with blocking(group, 1) as node:
+        assert node.propose(b"0") == b"5\n"
+
+
+@short_grace
+def test_an_empty_state_is_accepted_beside_a_thread():
+    machine = total_with(save=lambda self, out: setattr(self, "out", out))
+    with blocking(raftko.TestGroup(1), 1, machine, threaded=True) as node:
+        node.propose(b"0")
+        node.snapshot(timeout=10)
+        assert node.status().snapshot
+
+
+def test_a_recursive_save_costs_one_search_of_the_heap():
+    def save(self, out):
+        def walk(depth):
+            return walk(depth - 1) if depth else Total.save(self, out)
+        walk(3)
+
+    def counted(*objects, search=gc.get_referrers):
+        searches.append(len(objects))
+        return search(*objects)
+
+    searches = []
+    gc.collect()
+    with mock.patch("gc.get_referrers", counted):
+        assert total_after_snapshots(total_with(save=save)) == 5
+    assert len(searches) <= 2, searches
 
 
 def keep_csv(self, out):

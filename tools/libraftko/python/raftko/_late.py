@@ -100,7 +100,14 @@ class Output:
 
     def finish(self, had_function: bool) -> None:
         """Writes the buffers, and refuses all later writes."""
+        # The list keeps the collector from closing a wrapper in a cycle before it is flushed.
+        wrappers: list[io.IOBase] = []
         # Searching the heap is slow, and needless unless the program still has the stream.
+        if self._is_kept():
+            find_wrappers(self.stream, wrappers)
+            if not wrappers:
+                # A recursive inner function of save() keeps the stream in a young garbage cycle.
+                gc.collect(1)
         if not self._is_kept():
             self.stream.close()
             self._seal()
@@ -108,9 +115,6 @@ class Output:
         past = self._experience
         concurrent = self._has_tasks or threading.active_count() > 1
         self._suspect = past.wrote_late or self._guess()
-        # The list keeps the collector from closing a wrapper in a cycle before it is flushed.
-        wrappers: list[io.IOBase] = []
-        find_wrappers(self.stream, wrappers)
         past.review(after_save=True)
         self._distrusted = self._suspect and self._can_retry and not past.only_keeps
         for wrapper in wrappers:
@@ -122,8 +126,7 @@ class Output:
                 is_empty = not self._raw.has_written
         self._seal()
         if is_empty and not (had_function or self._wrappers or past.wrote_late):
-            if self._suspect or not concurrent:
-                require_no_writer(self.stream)
+            require_no_writer(self.stream)
         self.needs_watch = (self._suspect or self._raw.used_late or
                             concurrent and (not past.watched or self._has_thread()))
 
