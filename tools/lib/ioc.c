@@ -11,30 +11,38 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "container.h"
+
 static int call(int fd, unsigned long request, void *arg)
 {
 	return ioctl(fd, request, arg) < 0 ? -errno : 0;
 }
 
 /**
- * raft_ioc_open() - open the device
+ * raft_ioc_open_for() - open /dev/raft, or else the device of a group
+ * @group: the group that the caller will attach to, or NULL
  * @flags: O_RDONLY or O_RDWR, and O_NONBLOCK if wanted
  *
  * Return: a file descriptor; -EMEDIUMTYPE: there is a file of that name which is no
  * device; -ENXIO: the device node has no driver; or a negative errno of open(2).
  */
-int raft_ioc_open(int flags)
+int raft_ioc_open_for(const char *group, int flags)
 {
-	int fd = open(RAFT_DEVICE, flags | O_CLOEXEC);
+	int fd = rko_device_open(group, flags);
 	struct stat st;
 
 	/* Callers take -ENODEV for a missing group. */
 	if (fd < 0)
-		return errno == ENODEV ? -ENXIO : -errno;
+		return fd == -ENODEV ? -ENXIO : fd;
 	if (!fstat(fd, &st) && S_ISCHR(st.st_mode))
 		return fd;
 	close(fd);
 	return -EMEDIUMTYPE;
+}
+
+int raft_ioc_open(int flags)
+{
+	return raft_ioc_open_for(NULL, flags);
 }
 
 /**
@@ -57,6 +65,19 @@ uint64_t raft_ioc_feature_bits(int fd)
 	struct raft_ioc_features f;
 
 	return raft_ioc_features(fd, &f) ? 0 : f.features;
+}
+
+/* Does raft_ioc_open_for() give a group's device?  A container may have one as its /dev/raft. */
+bool raft_ioc_is_confined(const char *group)
+{
+	int fd = raft_ioc_open_for(group, O_RDONLY);
+	uint64_t features;
+
+	if (fd < 0)
+		return false;
+	features = raft_ioc_feature_bits(fd);
+	close(fd);
+	return features & RAFT_FEATURE_CONFINED;
 }
 
 /**

@@ -42,7 +42,9 @@ enum raft_ioc_op {
 };
 
 /* ioc.c */
+int raft_ioc_open_for(const char *group, int flags);
 int raft_ioc_open(int flags);
+bool raft_ioc_is_confined(const char *group);
 int raft_ioc_features(int fd, struct raft_ioc_features *features);
 uint64_t raft_ioc_feature_bits(int fd);
 int raft_ioc_start(int fd, struct raft_ioc_start *start);

@@ -1,16 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0 OR MIT */
 /*
- * container.h - why a process in a container finds no device or no group.  raftctl uses it too.
+ * container.h - finds the device, and explains a container's failures.  raftctl uses it too.
  */
 #ifndef _RAFTKO_CONTAINER_H
 #define _RAFTKO_CONTAINER_H
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define RKO_NETWORK_HINT \
 	"this is not the host's network namespace: a container needs it to see the host's groups"
+
+#define RKO_DEVICE_HINT \
+	"a container needs --device /dev/raft, or for one group /dev/raft-NAME/log:/dev/raft"
+
+/*
+ * Open /dev/raft or, if that is missing or forbidden, the device of @group, which may be NULL.
+ * /dev/raft comes first, because a group's device leads to the host's group even in a network
+ * namespace that has its own group of that name.  Returns a descriptor or a negative errno.
+ */
+static inline int rko_device_open(const char *group, int flags)
+{
+	int fd = open("/dev/raft", flags | O_CLOEXEC), error = -errno;
+	struct stat st;
+	char path[64];
+
+	if (fd >= 0)
+		return fd;
+	if (error != -ENOENT && error != -EACCES && error != -EPERM)
+		return error;
+	if (!group || !*group || strchr(group, '/'))
+		return error;
+	snprintf(path, sizeof(path), "/dev/raft-%.40s/log", group);
+	if (stat(path, &st) || !S_ISCHR(st.st_mode))
+		return error;
+	fd = open(path, flags | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
 
 static inline bool rko_module_is_loaded(void)
 {
@@ -28,11 +59,11 @@ static inline bool rko_network_is_private(void)
 static inline const char *rko_device_hint(int error)
 {
 	if (error == -EPERM)
-		return "a device policy forbids /dev/raft: a container needs --device /dev/raft";
+		return "a device policy forbids /dev/raft: " RKO_DEVICE_HINT;
 	if (!rko_module_is_loaded())
 		return NULL;
 	if (error == -ENOENT)
-		return "no device, but the module is loaded: a container needs --device /dev/raft";
+		return "no device, but the module is loaded: " RKO_DEVICE_HINT;
 	if (error == -ENODEV || error == -ENXIO)
 		return "/dev/raft is stale: restart a container after the module was reloaded";
 	return NULL;

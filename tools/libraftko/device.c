@@ -53,20 +53,25 @@ static int open_failed(struct raftko *r, int error)
 
 static int no_group(struct raftko *r, const char *group)
 {
+	if (r->features & RAFT_FEATURE_CONFINED)
+		return rko_fail(r, -ENODEV,
+				"the device's group is stopped%s%s: see raftctl status on the host",
+				*group ? ", or is not " : "", group);
 	return rko_fail(r, -ENODEV, "%s%s: see raftctl status%s", group,
 			*group ? ": no such group runs here" :
 				 "no group is named, and none or several run here",
 			rko_network_is_private() ? "; " RKO_NETWORK_HINT : "");
 }
 
-static int open_device(struct raftko *r)
+static int open_device(struct raftko *r, const char *group)
 {
 	struct raft_ioc_features features = { sizeof(features) };
+	int fd = rko_device_open(group, O_RDWR | O_NONBLOCK);
 
 	r->log = &device_log;
-	r->dev = open("/dev/raft", O_RDWR | O_NONBLOCK | O_CLOEXEC);
-	if (r->dev < 0)
-		return open_failed(r, -errno);
+	if (fd < 0)
+		return open_failed(r, fd);
+	r->dev = fd;
 	if (device_call(r, RAFT_IOC_FEATURES, &features))
 		return rko_fail(r, -ENOTTY,
 				"/dev/raft is not the device: move it away, and load the module again");
@@ -124,7 +129,7 @@ static int attach_machine(struct raftko *r)
 
 int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state)
 {
-	int error = rko_create(r, m, state) ?: open_device(*r) ?: attach(*r, group ?: "", 0);
+	int error = rko_create(r, m, state) ?: open_device(*r, group) ?: attach(*r, group ?: "", 0);
 
 	if (!error && m)
 		error = rko_status_refresh(*r) ?: attach_machine(*r);

@@ -20,7 +20,7 @@ static int status_fd, backup_fd;
 /* Returns a descriptor or a negative errno. */
 static int group_open(int flags)
 {
-	int fd = raft_ioc_open(flags);
+	int fd = raft_ioc_open_for(etcd.group, flags);
 	int error = fd >= 0 && etcd.group ? raft_ioc_attach(fd, etcd.group) : 0;
 
 	if (error)
@@ -85,6 +85,8 @@ const char *module_transfer(uint32_t target)
 		return NULL;
 	if (result.outcome != RAFT_OUTCOME_NONE)
 		return raft_ioc_outcome(RAFT_OP_TRANSFER, result.outcome, error) ?: "failed";
+	if (error == -EPERM && raft_ioc_is_confined(etcd.group))
+		return "raft-etcd has only its group's device: use raftctl transfer on the host";
 	if (error == -EPERM)
 		return "raft-etcd was started without CAP_NET_ADMIN: use raftctl transfer";
 	return strerror(-error);
