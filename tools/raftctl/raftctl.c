@@ -171,6 +171,20 @@ static bool wants_help(int argc, char **argv)
 	return false;
 }
 
+/* These commands work on the host's files, addresses or kernel, which a container does not see. */
+static bool needs_host(const struct ctl_command *c)
+{
+	static const char * const names[] = {
+		"checkconf", "create", "down", "join", "leave", "record", "recover", "renumber",
+		"resize", "restore", "start", "stop", "sync", "token", "up",
+	};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (!strcmp(c->name, names[i]))
+			return true;
+	return false;
+}
+
 int main(int argc, char **argv)
 {
 	/* For people; scripts have always had the values for them. */
@@ -196,5 +210,7 @@ int main(int argc, char **argv)
 	argv++;
 	if (wants_help(argc, argv))
 		return ctl_flush(ctl_help(c));
+	if (needs_host(c) && ctl_host_check(NULL))
+		return CTL_FAILED;
 	return ctl_flush(c->run(argc, argv));
 }

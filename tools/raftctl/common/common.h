@@ -78,6 +78,7 @@ struct ctl_snapshot {
 /* ctl.c */
 __attribute__((format(printf, 1, 2))) void ctl_warn(const char *fmt, ...);
 __attribute__((format(printf, 1, 2))) int ctl_usage(const char *fmt, ...);
+int ctl_host_check(const char *group);
 int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 	     const char *log);
 int ctl_outcome(enum raft_ioc_op op, uint32_t outcome, int error,
@@ -111,6 +112,7 @@ int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg)
 struct dirent;
 bool ctl_group_runs(const char *group);
 int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg);
+int ctl_each_sysfs_group(int (*fn)(const char *group, void *arg), void *arg);
 int ctl_is_conf(const struct dirent *d);
 bool ctl_stopped_tell(const char *group);
 void ctl_no_groups_print(void);
@@ -179,6 +181,8 @@ int ctl_stop_check(int fd, struct ctl_snapshot *snap, const char *remedy);
 
 /* programs.c */
 void ctl_programs_print(FILE *out, const char *group);
+void ctl_unnamed_print(FILE *out, const struct raft_ioc_status *st);
+void ctl_unnamed_warn(int fd);
 
 /* fields.c */
 bool ctl_field_exists(const char *name);

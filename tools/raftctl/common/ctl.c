@@ -59,6 +59,21 @@ static void room_tell(void)
 	told = true;
 }
 
+/* Refuse a command if only a group's device is available.  @group may be NULL. */
+int ctl_host_check(const char *group)
+{
+	if (!raft_ioc_is_confined(group))
+		return CTL_OK;
+	ctl_warn("a group's device allows no administration: run this command as root on the host");
+	return CTL_FAILED;
+}
+
+static bool administers(enum raft_ioc_op op)
+{
+	return op == RAFT_OP_MEMBERS || op == RAFT_OP_TAKE_BACK || op == RAFT_OP_TRANSFER ||
+	       op == RAFT_OP_SET;
+}
+
 /**
  * ctl_fail() - say why the kernel refused
  * @op: what was attempted
@@ -78,11 +93,17 @@ int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 		ctl_no_group_explain(op, group);
 		return CTL_NO_GROUP;
 	}
+	if (error == -EPERM && administers(op) && ctl_host_check(group))
+		return CTL_FAILED;
 	fputs("raftctl: ", stderr);
 	raft_ioc_explain(stderr, op, error, group, log);
 	putc('\n', stderr);
 	if (op == RAFT_OP_PROPOSE && error == -ENOSPC)
 		room_tell();
+	if (op == RAFT_OP_OPEN && error == -EACCES)
+		ctl_warn("to read or write one group, name it, and have root grant you /dev/raft-NAME/log");
+	if (op == RAFT_OP_SET && error == -ENOTEMPTY)
+		ctl_warn("a writer that once polled for POLLPRI also counts as a state machine: see Documentation/use/api.rst");
 	if (raft_ioc_unknown(op, error))
 		return CTL_UNKNOWN;
 	if ((op == RAFT_OP_WAIT || op == RAFT_OP_BARRIER) &&
@@ -132,7 +153,7 @@ int ctl_attach(const char *group, int flags, int *fd)
 	*fd = -1;
 	if (group && !raft_name_valid(group))
 		return ctl_usage("\"%s\" is not a valid group name", group);
-	ret = raft_ioc_open(flags);
+	ret = raft_ioc_open_for(group, flags);
 	if (ret < 0) {
 		ret = ctl_fail(RAFT_OP_OPEN, ret, group, NULL);
 		ctl_stopped_tell(group);

@@ -17,6 +17,7 @@
 
 #define SYSFS_DIR	"/sys/class/raft"
 #define SYSFS_SUBDIR	"class/raft"
+#define DEVICE_STOPPED	"the device's group is stopped: see raftctl status on the host"
 
 static int visible(const struct dirent *d)
 {
@@ -53,7 +54,7 @@ bool ctl_group_runs(const char *group)
 
 	if (!raft_name_valid(group))
 		return false;
-	fd = raft_ioc_open(O_RDONLY);
+	fd = raft_ioc_open_for(group, O_RDONLY);
 	if (fd < 0)
 		return false;
 	ret = raft_ioc_attach(fd, group);
@@ -107,15 +108,21 @@ static int groups_scan(struct dirent ***list)
 int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg)
 {
 	char only[RAFT_NAME_LEN];
-	struct dirent **list;
-	int n, i, ret, code = CTL_OK;
+	int ret = only_group(only);
 
-	ret = only_group(only);
 	if (!ret)
 		return fn(only, arg);
 	if (ret != -ENODEV)
 		return ctl_fail(RAFT_OP_OPEN, ret, NULL, NULL);
-	n = groups_scan(&list);
+	return ctl_each_sysfs_group(fn, arg);
+}
+
+/* Like ctl_each_group(), but needs sysfs, and never attaches without a name. */
+int ctl_each_sysfs_group(int (*fn)(const char *group, void *arg), void *arg)
+{
+	struct dirent **list;
+	int n = groups_scan(&list), i, ret, code = CTL_OK;
+
 	if (n < 0) {
 		ctl_warn("%s: %s", SYSFS_DIR, strerror(errno));
 		return CTL_FAILED;
@@ -151,14 +158,17 @@ static int running_list(FILE *out)
 	return running;
 }
 
-/* A filter for scandir(3): is this a group's file in RAFT_CONF_DIR? */
+/*
+ * A filter for scandir(3): is this a group's file in RAFT_CONF_DIR?  No file counts in a container
+ * with a group's device, where the host's other groups would all seem to be stopped.
+ */
 int ctl_is_conf(const struct dirent *d)
 {
 	size_t len = strlen(d->d_name);
 	char name[RAFT_NAME_LEN];
 
 	return len > 5 && !strcmp(d->d_name + len - 5, ".conf") &&
-	       !raft_conf_name(d->d_name, name);
+	       !raft_conf_name(d->d_name, name) && !raft_ioc_is_confined(NULL);
 }
 
 static bool has_address_here(const char *path)
@@ -245,7 +255,20 @@ static void none_advise(bool advise_create)
 void ctl_no_groups_print(void)
 {
 	puts("no groups here");
-	none_advise(isatty(STDERR_FILENO));
+	if (raft_ioc_is_confined(NULL))
+		ctl_warn(DEVICE_STOPPED);
+	else
+		none_advise(isatty(STDERR_FILENO));
+}
+
+static void confined_explain(void)
+{
+	char name[RAFT_NAME_LEN];
+
+	if (only_group(name))
+		ctl_warn("no such group here; " DEVICE_STOPPED);
+	else
+		ctl_warn("no such group here: this " RAFT_DEVICE " serves only the group %s", name);
 }
 
 /* Explain ENODEV from @op.  @group is NULL if the user named none. */
@@ -254,6 +277,10 @@ void ctl_no_group_explain(enum raft_ioc_op op, const char *group)
 	int running;
 
 	/* Scripts look for the words "no such group". */
+	if (raft_ioc_is_confined(group)) {
+		confined_explain();
+		return;
+	}
 	if (group && is_stopped(group)) {
 		if (op == RAFT_OP_STOP)
 			ctl_warn("%s is stopped already, so no such group runs here", group);

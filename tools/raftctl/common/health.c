@@ -339,7 +339,7 @@ void ctl_why(const char *group)
 	const struct raft_ioc_status *st;
 	char text[CTL_VOTERS_LEN];
 	struct ctl_snapshot snap;
-	int fd = raft_ioc_open(O_RDONLY), ret;
+	int fd = raft_ioc_open_for(group, O_RDONLY), ret;
 	unsigned int i;
 
 	if (fd < 0)

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "container.h"
+
 struct raft_ioc_member ctl_peer_address(const struct raft_ioc_peer *p)
 {
 	struct raft_ioc_member m = {
@@ -31,7 +33,12 @@ bool ctl_has_moved(const struct ctl_snapshot *snap)
 	if (!self || !snap->st.listen.family)
 		return false;
 	logged = self->moving_to.id ? self->moving_to : ctl_peer_address(self);
-	return !ctl_same_address(&logged, &snap->st.listen) || !raft_addr_is_local(&logged);
+	if (!ctl_same_address(&logged, &snap->st.listen))
+		return true;
+	if (raft_addr_is_local(&logged))
+		return false;
+	/* A group's device also works in a container that does not see the host's addresses. */
+	return !(rko_network_is_private() && raft_ioc_is_confined(snap->st.name));
 }
 
 static void moved_print(FILE *out, const struct raft_ioc_status *st, const struct raft_ioc_peer *p)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * programs.c - lists the processes of this network namespace that have a group open.
+ * programs.c - lists the processes that have a group open, and warns of those that named none.
  */
 #include "common.h"
 
@@ -10,6 +10,12 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "container.h"
+
+#define UNNAMED_FACT	"a program uses this group without naming it"
+#define UNNAMED_RISK	"it may get another group when it restarts"
+#define UNNAMED_CURE	"give it its group's name, or /dev/raft-NAME/log"
 
 /* The text is empty if the process has gone. */
 static const char *proc_read(int pid, const char *name, char *text, size_t size)
@@ -37,7 +43,15 @@ static bool shares_network(int pid)
 	       (!stat(path, &other) && own.st_ino == other.st_ino);
 }
 
-static bool has_open(int pid, const char *group)
+/* Groups of different network namespaces can have the same name. */
+static bool is_local_group(int pid, const char *fdinfo)
+{
+	if (strstr(fdinfo, "raft-bound-by:\tdevice\n"))
+		return !rko_network_is_private();
+	return shares_network(pid);
+}
+
+static bool has_open(int pid, const char *group, bool only_unnamed)
 {
 	char path[32], line[RAFT_NAME_LEN + 16], text[256];
 	bool found = false;
@@ -51,14 +65,16 @@ static bool has_open(int pid, const char *group)
 		return false;
 	while (!found && (d = readdir(dir))) {
 		snprintf(path, sizeof(path), "fdinfo/%.16s", d->d_name);
-		found = strstr(proc_read(pid, path, text, sizeof(text)), line);
+		found = strstr(proc_read(pid, path, text, sizeof(text)), line) &&
+			is_local_group(pid, text) &&
+			(!only_unnamed || strstr(text, "raft-bound-by:\tdefault\n"));
 	}
 	closedir(dir);
 	return found;
 }
 
 /* Print one indented line for each process but this one. */
-void ctl_programs_print(FILE *out, const char *group)
+static void programs_print(FILE *out, const char *group, bool only_unnamed, const char *indent)
 {
 	DIR *proc = opendir("/proc");
 	struct dirent *d;
@@ -69,12 +85,54 @@ void ctl_programs_print(FILE *out, const char *group)
 	while ((d = readdir(proc))) {
 		int pid = atoi(d->d_name);
 
-		if (!pid || pid == getpid() || !shares_network(pid) || !has_open(pid, group))
+		if (!pid || pid == getpid() || !has_open(pid, group, only_unnamed))
 			continue;
 		proc_read(pid, "comm", name, sizeof(name));
-		fputs("  ", out);
+		fputs(indent, out);
 		raft_text_write(out, name, strcspn(name, "\n"));
 		fprintf(out, " (pid %d)\n", pid);
 	}
 	closedir(proc);
+}
+
+void ctl_programs_print(FILE *out, const char *group)
+{
+	programs_print(out, group, false, "  ");
+}
+
+/* The lines of the status about RAFT_STATUS_UNNAMED. */
+void ctl_unnamed_print(FILE *out, const struct raft_ioc_status *st)
+{
+	if (!(st->state & RAFT_STATUS_UNNAMED))
+		return;
+	fputs("  WARNING  " UNNAMED_FACT ",\n", out);
+	fputs("           so " UNNAMED_RISK ":\n", out);
+	fputs("           " UNNAMED_CURE "\n", out);
+	programs_print(out, st->name, true, "           ");
+}
+
+/* Not by ctl_look(), which would complain of a group that has just stopped. */
+static int unnamed_warn(const char *group, void *unused)
+{
+	int fd = raft_ioc_open(O_RDONLY);
+	struct raft_ioc_status st;
+
+	(void)unused;
+	if (fd < 0)
+		return CTL_OK;
+	if (!raft_ioc_attach(fd, group) && !raft_ioc_status(fd, &st, NULL) &&
+	    st.state & RAFT_STATUS_UNNAMED) {
+		ctl_warn("%s: warning: " UNNAMED_FACT ", so " UNNAMED_RISK ": " UNNAMED_CURE,
+			 group);
+		programs_print(stderr, group, true, "  ");
+	}
+	close(fd);
+	return CTL_OK;
+}
+
+/* After the start of a group through @fd, warn of the programs that could now bind to it. */
+void ctl_unnamed_warn(int fd)
+{
+	if (raft_ioc_feature_bits(fd) & RAFT_FEATURE_GROUP_DEVICE)
+		ctl_each_sysfs_group(unnamed_warn, NULL);
 }

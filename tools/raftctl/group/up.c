@@ -349,6 +349,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	if (!ret) {
 		raft_logfile_started(path);
 		ctl_overrides_load(fd, conf);
+		ctl_unnamed_warn(fd);
 	}
 	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf)))
 		start_note(fd, conf, path);

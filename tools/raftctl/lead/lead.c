@@ -130,6 +130,8 @@ static int ctl_lead(int argc, char **argv)
 	static struct lead l;
 	int code = lead_options_parse(&l, &opt, argc, argv);
 
+	if (!code && opt.action != LEAD_STATUS)
+		code = ctl_host_check(opt.action == LEAD_SHOW ? NULL : opt.group);
 	if (!code && (opt.saved || opt.action == LEAD_SHOW))
 		code = lead_saved_load(&l, &opt);
 	if (code)

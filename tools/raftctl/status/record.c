@@ -320,7 +320,7 @@ static void group_reopen(struct recording *r, uint64_t us)
 	memset(&r->watch, 0, sizeof(r->watch));
 	if (r->fd >= 0)
 		close(r->fd);
-	r->fd = raft_ioc_open(O_RDONLY);
+	r->fd = raft_ioc_open_for(r->group, O_RDONLY);
 	if (r->fd >= 0 && raft_ioc_attach(r->fd, r->group)) {
 		close(r->fd);
 		r->fd = -1;

@@ -509,6 +509,7 @@ static void page_print(FILE *out, const struct ctl_snapshot *snap)
 	timeouts_warn(out, snap);
 	groups_warn(out, snap);
 	stray_warn(out, snap);
+	ctl_unnamed_print(out, &snap->st);
 	reads_print(out, &snap->st);
 	if (!snap->st.n_peers)
 		return;

@@ -186,7 +186,7 @@ static void group_look(struct group *g, uint64_t now)
 	int ret = 0;
 
 	if (g->fd < 0) {
-		g->fd = raft_ioc_open(O_RDONLY);
+		g->fd = raft_ioc_open_for(g->name, O_RDONLY);
 		ret = g->fd < 0 ? g->fd : raft_ioc_attach(g->fd, g->name);
 		memset(&g->watch, 0, sizeof(g->watch));
 		g->drawn = 0;
