@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0 OR MIT
-"""kv.py SOCKET [GROUP] - a replicated key-value server with sessions and linearizable reads.
+"""kv.py SOCKET GROUP - a replicated key-value server with sessions and linearizable reads.
 
 Each request is a line on the Unix socket:
 

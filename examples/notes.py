@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0 OR MIT
-"""notes.py FOLDER PORT [GROUP] - a replicated SQLite database behind HTTP, on localhost.
+"""notes.py FOLDER PORT GROUP - a replicated SQLite database behind HTTP, on localhost.
 
     curl localhost:PORT/add -d text=hello -H "Idempotency-Key: $(uuidgen)"
     curl localhost:PORT/list?after=0

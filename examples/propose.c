@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0 OR MIT
-/* propose.c TEXT - proposes TEXT to the only group on this machine, and waits for the commit. */
+/*
+ * propose.c TEXT - proposes TEXT to the only group on this machine, and waits for the commit.
+ *
+ * A real program names its group, by opening /dev/raft-NAME/log instead.
+ */
 #include <err.h>
 #include <fcntl.h>
 #include <stdint.h>

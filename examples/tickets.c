@@ -2,7 +2,7 @@
 /*
  * tickets.c - a replica with its own event loop, and its state on disk.
  *
- *   tickets FILE [GROUP]
+ *   tickets FILE GROUP
  *
  * Each line on stdin draws a ticket, whose number is unique in the group.  All callbacks run in
  * this program's only thread, inside raftko_process().
@@ -83,7 +83,7 @@ int main(int argc, char **argv)
 	struct raftko *r;
 
 	if (argc != 2 && argc != 3)
-		errx(2, "usage: tickets FILE [GROUP]");
+		errx(2, "usage: tickets FILE GROUP");
 	if (raftko_open(&r, argv[2], &machine, &last))
 		errx(1, "%s", raftko_why(r));
 	/* Only now is the file locked.  An empty file gives position 0, which is the start. */

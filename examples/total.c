@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR MIT
 /*
- * total.c [GROUP] - a replicated counter.  A command is a number; its result is the new total.
+ * total.c GROUP - a replicated counter.  A command is a number; its result is the new total.
  *
- *	cc total.c -o total $(pkg-config --cflags --libs raftko)
+ *	cc total.c -o total $(pkg-config --cflags --libs raftko) && ./total demo
  */
 #include <err.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0 OR MIT
-"""total.py [GROUP] - the replicated counter of total.c.  Both can run in one group."""
+"""total.py GROUP - the replicated counter of total.c.  Both can run in one group."""
 
 import re
 import sys

@@ -6,7 +6,7 @@
  * A snapshot is text: the total, the group's id and history, and a line for each session with
  * its last result.  libraftko's snapshots and packed commands are not understood.
  *
- *	cc total_ioctl.c -o total
+ *	cc total_ioctl.c -o total && ./total demo
  */
 #define _FILE_OFFSET_BITS 64	/* an offset is a log index */
 #include <err.h>
@@ -186,7 +186,7 @@ static bool kept_too_much(void)
 	return st.state & RAFT_STATUS_FULL && st.first <= st.snapshot;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	struct raft_ioc_name attach = {
 		.size = sizeof(attach),
@@ -195,6 +195,8 @@ int main(void)
 	struct raft_ioc_applied progress = { .size = sizeof(progress) };
 	struct pollfd p = { .events = POLLIN | POLLPRI };
 
+	if (argc > 1 && !memccpy(attach.name, argv[1], '\0', sizeof(attach.name)))
+		errx(2, "%s is too long for the name of a group", argv[1]);
 	dev = open("/dev/raft", O_RDWR | O_NONBLOCK);
 	if (dev < 0 || ioctl(dev, RAFT_IOC_ATTACH, &attach))
 		err(1, errno == ENOTEMPTY ? "RetainEntries or RetainBytes is set" : "/dev/raft");

@@ -54,7 +54,7 @@ t "examples/total.c: results, retries, restart, snapshots" t_total_c
 t_total_py() { use_python_package; program=("$TOP/examples/total.py"); counter; }
 t "examples/total.py: the same" t_total_py
 
-t_total_ioctl() { program=("$RAFT_TOOLS/example-total_ioctl"); counter; }
+t_total_ioctl() { program=("$RAFT_TOOLS/example-total_ioctl" demo); counter; }
 t "examples/total_ioctl.c: the same" t_total_ioctl
 
 t_total_refused() {
@@ -107,3 +107,46 @@ t_kv() {
 	[[ $(kv 2 get colour) = error* ]] || fail "a node that is cut off answers a read"
 }
 t "examples/kv.py: sessions and linearizable reads" t_kv
+
+# account_as VERSION: that version of the program replaces the running one.
+account_as() {
+	account_ends
+	program=(python3 "$TMP/account$1.py" demo)
+	counter_at 1
+}
+account_ends() { [ -z "${counters[1]:-}" ] || { kill "${counters[1]}"; wait "${counters[1]}" || counters=(); }; }
+rollback_is_refused() {
+	account_ends
+	refused 1 "$1.*needs version 2 of this program" ns 1 python3 "$TMP/account1.py" demo
+	account_as 2
+}
+
+t_account() {
+	local index
+	use_python_package
+	cp "$TOP/examples/account.py" "$TMP/account2.py"
+	sed 's/VERSION = 2/VERSION = 1/; /elif verb == b"withdraw"/,+1d' "$TMP/account2.py" >"$TMP/account1.py"
+	cluster demo 1 -s 1M
+	account_as 1
+	is "$(total 1 'deposit 100')" 100 "the balance in version 1"
+	account_as 2
+	is "$(total 1 'withdraw 1')" "invalid in version 1" "a new command that comes too early"
+	account_as 1
+	is "$(total 1 'deposit 5')" 105 "the balance after an early rollback"
+	account_as 2
+	is "$(total 1 'needs version 22')" "invalid in version 1" "a typo"
+	is "$(total 1 'needs version 2')" "version 2" "the upgrade"
+	is "$(total 1 'needs version 1')" "version 2" "an attempt to undo it"
+	is "$(total 1 'withdraw 30')" 75 "the new command"
+	rollback_is_refused 'failed at index'
+	is "$(total 1 'deposit 0')" 75 "the balance after the second upgrade"
+	index=$(head -c 600K /dev/zero | ctl 1 propose -g demo --stdin)
+	until_true has_snapshot 1 $((index - 1)) || fail "no snapshot"
+	# After a restart, readers begin with the snapshot.
+	account_ends
+	raft_down demo 1
+	raft_up demo 1
+	rollback_is_refused snapshot
+	is "$(total 1 'withdraw 5')" 70 "the balance from the snapshot"
+}
+t "examples/account.py: upgrade, rollback and upgrade lose no command" t_account 1
