@@ -33,6 +33,24 @@ json() {
 # Without the dots that make them long.
 short_log() { same_logs "$@"; sed -i 's/\.*$//' "$TMP/log"; }
 
+# --- Groups of the initial network namespace, which have devices -----------
+
+host_ctl() { "$RAFT_TOOLS/raftctl" "$@"; }
+
+# host_up NAME...: each is a group of one node, unless it has a configuration already. They stop
+# when the test ends.
+host_up() {
+	local name
+	trap 'host_ctl down --all --no-transfer; ip address del 10.77.0.1/32 dev lo' EXIT
+	ip address replace 10.77.0.1/32 dev lo || fail "no address in the host's network"
+	for name; do
+		[ -e "$RAFT_DIR/$name.conf" ] || raft_conf "$name" 1 -s 1M
+		host_ctl up "$RAFT_DIR/$name.conf" --node 1
+		until_true grep -qx leader "/sys/class/raft/$name/role"
+	done
+}
+host_log() { host_ctl tail "$1" --no-follow | xargs; }
+
 # --- Members ---------------------------------------------------------------
 
 # blank NAME I [PORT [HOST]]: node I, in no configuration, listens and waits to be joined.

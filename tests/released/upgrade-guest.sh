@@ -824,6 +824,23 @@ t_library() {
 }
 t "each libraftko loads the other's snapshot and log, and a released program runs on today's" t_library 1
 
+t_group_device() {
+	local name
+	trap '"$RAFT_TOOLS/raftctl" down --all' EXIT
+	for name in g other; do
+		"$RAFT_TOOLS/raftctl" start $name --node 1 --peer 1=127.0.0.1:7000 --log "$TMP/$name.log" --log-size 1M
+	done
+	machine 1
+	programs 1 released
+	ns 1 mount --bind /dev/raft-g/log /dev/raft
+	ctl 1 propose unnamed
+	ctl 1 propose -g g named
+	refused 4 'no such group' ctl 1 propose -g other x
+	refused 1 . ctl 1 down other
+	is "$(raft_log g 1 | xargs)" "unnamed named" "the log"
+}
+t "a released raftctl in a private network uses a group's device as its /dev/raft" t_group_device 1
+
 t_renumber() {
 	local i renumber=(renumber "$RAFT_DIR/g.conf" '3=10.77.0.33')
 	export STATE_DIRECTORY=$TMP

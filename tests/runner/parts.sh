@@ -7,7 +7,7 @@
 . tests/released/versions.sh
 
 # The cases that the step sanitizers runs: those that stop, unload or kill at the same time.
-SANITIZED_CASES=(t_stress t_netns_gone t_rmmod_load t_down_wakes t_sigkill t_failover t_snap_take)
+SANITIZED_CASES=(t_stress t_netns_gone t_rmmod_load t_down_wakes t_sigkill t_failover t_snap_take t_device_race)
 
 # by_tier QUICK FULL [LONG]: the value for this tier.
 by_tier() { case $TIER in quick) echo "$1" ;; full) echo "$2" ;; long) echo "${3-$2}" ;; esac; }

@@ -38,3 +38,77 @@ t_container() {
 	! grep "$network" "$TMP/err" || fail "a namespace with a group is blamed"
 }
 t "a container needs the device and the group's network, and is told which is missing" t_container 2
+
+# confined PATH PROGRAM ARGS...: with all capabilities, a private network, the host's configuration,
+# and only the device of the group a, at PATH.
+confined() {
+	# shellcheck disable=SC2016
+	NUMBER=$(tr : ' ' </sys/class/raft_log/a/dev) CONF=$RAFT_DIR \
+		ns 2 unshare --mount --pid --fork --kill-child --mount-proc sh -ec '
+		mount -t tmpfs none /dev
+		mount -t sysfs none /sys
+		mkdir -p /etc/raft "${0%/*}"
+		mount --bind "$CONF" /etc/raft
+		mknod /dev/null c 1 3
+		mknod -m 600 "$0" c $NUMBER
+		exec "$@"' "$1" "$RAFT_TOOLS/$2" "${@:3}"
+}
+inside() { confined /dev/raft raftctl "$@"; }
+no_false_advice() {
+	! grep -aE "MOVED|WARNING|CAP_|host.s network|raftctl (up|create|renumber)|stale|group=.b" "$TMP/out" "$TMP/err" ||
+		fail "false advice from $1"
+}
+
+t_container_device() {
+	raft_conf a 1
+	raft_conf b 1 -s 16M
+	host_up a b
+	confined /dev/raft example-total &
+	is "$(inside propose --result 5)" 5 "the result"
+	is "$(confined /dev/raft-a/log raftctl propose -g a --result 2)" 7 "the result with the device at its own path"
+	refused 4 'serves only the group a' inside propose -g b x
+	refused 1 'or is not b' confined /dev/raft example-total b
+	! host_ctl status | grep 'without naming' || fail "a group's device counts as unnamed"
+	host_ctl resize "$RAFT_DIR/a.conf" 16M --force | grep 'example-total (pid'
+
+	host_ctl down a
+	refused 0 'group is stopped' inside status
+	no_false_advice status
+	refused 4 'group is stopped' inside propose -g a x
+	no_false_advice propose
+	refused 1 'group is stopped' confined /dev/raft example-total
+	no_false_advice libraftko
+	is "$(host_log b)" "" "the other log"
+
+	rm "$RAFT_DIR"/a.1.*
+	host_up a
+	confined /dev/raft-a/log raft-etcd --group a &
+	until_true ns 2 curl -sf http://127.0.0.1:2379/v3/kv/put -d '{"key":"Zm9v"}'
+}
+t "a container with a group's device and a private network uses that group alone" t_container_device 2
+
+t_container_advice() {
+	local command index
+	host_up a b
+	index=$(host_ctl propose -g a x)
+	local -A allowed=([status]='' [top]='' [events]=--now [metrics]='' [show]='' [dump]='' [showconf]='' [genkey]=''
+		[propose]=x [tail]=--no-follow [read]='' [session]='' [applied]=$index [wait-leader]='' [wait-applied]=1
+		[backup]="a $TMP/backup" [snapshot]=--empty [member]=list [help]=tail [health]=--strict)
+	local -A forbidden=([member]='remove 2' [set]=Priority=1 [lead]='-- true')
+	host_ctl help | grep -oP '^  \K[a-z-]+' >"$TMP/commands"
+	# shellcheck disable=SC2086
+	for command in $(<"$TMP/commands"); do
+		if [[ -v allowed[$command] ]]; then
+			inside $command ${allowed[$command]} >"$TMP/out" 2>"$TMP/err" || fail "$command: $(cat "$TMP/out" "$TMP/err")"
+			no_false_advice $command
+			[[ -v forbidden[$command] ]] || continue
+		fi
+		refused 1 'as root on the host' inside $command ${forbidden[$command]:-a}
+		no_false_advice $command
+	done
+	ip address del 10.77.0.1/32 dev lo
+	host_ctl status a >"$TMP/out"
+	ip address add 10.77.0.1/32 dev lo
+	grep MOVED "$TMP/out"
+}
+t "in such a container, each command either works or refers to the host" t_container_advice 2
