@@ -378,12 +378,12 @@ module_debug() { TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug; }
 memory() { MEMORY_SECONDS=300 TEST_LIMIT=1200 tests/module/host.sh um-debug t_memory_{direct,atomic,pages}; }
 races() { STRESS_SECONDS=300 $suites/races.sh t_stress t_replicate t_failover t_learner t_set t_snap_take; }
 
-# The crypto API differs between kernels, and t_cipher also elects a leader and commits.
+# The crypto and device APIs differ between kernels. t_cipher also elects a leader and commits.
 newest() {
-	tap_include 6.12 tests/module/host.sh stock-6.12 t_cipher
+	tap_include 6.12 tests/module/host.sh stock-6.12 t_cipher t_device
 	has_headers "the newest kernel" newest || return 0
 	if [ "$TIER" = long ]; then TEST_LONG=1 suite tests/module/host.sh stock-newest; else
-		suite tests/module/host.sh stock-newest t_cipher
+		suite tests/module/host.sh stock-newest t_cipher t_device
 	fi
 }
 
@@ -427,6 +427,7 @@ tool_mutants() { tests/mutants/tools.sh $(mutants_of "$1" | cut -d' ' -f1); }
 module_mutants() { tests/module/mutants.sh; }
 fence() { $suites/fence.sh; }
 fence_vms() { $suites/fence-vms.sh; }
+languages() { $suites/languages.sh; }
 no_ipv6() { $suites/no-ipv6.sh; }
 bench_hosts() { $suites/bench-hosts.sh; }
 nginx() { $suites/nginx.sh; }

@@ -47,6 +47,7 @@ cases tests/released/distinct.py -
 cases tests/released/interface.sh -
 docs tests/etcd/machines.py etcd-nodes
 docs tests/etcd/operations.py etcd
+docs tests/module/suites/languages.sh languages
 docs tests/module/suites/nginx-guest.sh nginx
 docs tests/module/suites/readme.sh readme
 docs tests/module/suites/shell.sh readme

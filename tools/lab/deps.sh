@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deps.sh - owns the list of Debian packages that building and testing need.
 #
-#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports deb bench, or all
+#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports languages deb bench, or all
 #   deps.sh -u                only renews apt's lists
 #
 # Installs what is missing and is done in a moment if nothing is. Never installs a
@@ -32,6 +32,7 @@ group() {
 	arm64) echo gcc-12-aarch64-linux-gnu qemu-system-arm mmdebstrap ;;
 	s390x) echo gcc-12-s390x-linux-gnu mmdebstrap "qemu-system-$([ "$suite" = bookworm ] && echo misc || echo s390x)" ;;
 	ports) echo musl-tools rpm cpio python3-pip ;;
+	languages) echo golang-go rustc default-jdk-headless nodejs ;;
 	deb) echo lintian mmdebstrap ;;
 	headers) echo linux-headers-amd64 ;;
 	all) for g in build um vm check headers; do group "$g"; done ;;
