@@ -16,7 +16,7 @@
  *	                       <-    an error, if the change fails later
  *
  * The ticket is a timestamp from the member, valid for JOIN_TICKET_NS within the same incarnation.
- * It makes an old JOIN harmless, and shows that the node receives replies at its source address.
+ * It makes an old JOIN harmless, but is not bound to the node's address.
  * If a message is lost, the node retries (dev/ioctl_join.c).  The node learns from its own log that
  * it has joined.
  *
