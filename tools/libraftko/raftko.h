@@ -142,8 +142,9 @@ struct raftko_machine {
 #define RAFTKO_SAVE_LATER	1
 
 /*
- * @group may be NULL if there is only one.  @state must be empty.  A NULL @m opens a client of the
- * local state machine.  Even after an error, pass *@r to raftko_why() and raftko_close().
+ * Name the @group: NULL selects whichever group runs alone at this moment.  @state must be empty.
+ * A NULL @m opens a client of the local state machine.  Even after an error, pass *@r to
+ * raftko_why() and raftko_close().
  */
 int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state);
 /* Ends the unfinished requests.  A snapshot that the kernel is storing is completed first. */

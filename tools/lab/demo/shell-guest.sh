@@ -31,6 +31,9 @@ echo "creating a group on three nodes"
 mount -t tmpfs tmpfs /lab
 lab_net_up 3
 raft_load
+# These machines are network namespaces, whose groups get no devices. A link stands in for them.
+mkdir /dev/raft-demo
+ln -s ../raft /dev/raft-demo/log
 for i in 1 2 3; do machine_up $i; done
 {
 	node 1 raftctl create demo --force >"$TMP/token" &&
@@ -43,11 +46,11 @@ cat <<'EOF'
 The group "demo" runs on node1, node2 and node3, and node1 leads. Try these commands, or paste the
 lines of Documentation/quick-start.rst, with their prompts. ^D ends all three machines.
 
-  echo hello >/dev/raft                   # propose a command, and wait for the commit
+  echo hello >/dev/raft-demo/log          # propose a command, and wait for the commit
   node 2                                  # switch this shell to node2
-  raftctl tail --no-follow                # the committed commands
-  raftctl status                          # role, term and members; see also raftctl help
-  raftctl record --file /mnt/out/run.html --time 30s &    # build/shell/run.html on your machine
+  raftctl tail demo --no-follow           # the committed commands
+  raftctl status demo                     # role, term and members; see also raftctl help
+  raftctl record demo --file /mnt/out/run.html --time 30s &    # build/shell/run.html on your machine
   node 1 raftctl down demo --no-transfer  # run one command on node1: stop the leader
   raftctl read demo                       # wait for the election
   dmesg | grep leader                     # the winner

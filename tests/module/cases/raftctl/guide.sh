@@ -19,6 +19,8 @@ transcript() {
 	grep -q node1 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' >>/etc/hosts
 	touch "$TMP/token"
 	while read -r i command; do
+		# These machines are network namespaces, whose groups get no devices.
+		command=${command/raft-demo\/log/raft}
 		on_machine "$i" "exec <$TMP/token; $command" >"$TMP/out" || fail "node $i: $command"
 		if grep -q raft1- "$TMP/out"; then tee "$TMP/token"; else cat; fi <"$TMP/out"
 	done < <(sed -nE 's/^node([0-9])# /\1 /p' "$TMP/shown") >"$TMP/printed"

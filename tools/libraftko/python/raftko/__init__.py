@@ -3,7 +3,7 @@
 
 Write a class with apply(), save() and load(), and run it on each node of a group:
 
-    async with raftko.Node(Store(), "store") as node:
+    async with raftko.Node(Store(), "store", "demo") as node:
         result = await node.propose(b"set x 1")
 
 BlockingNode and run() do the same without asyncio.  Session retries a command safely.  Node's twin

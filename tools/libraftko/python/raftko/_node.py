@@ -48,7 +48,7 @@ def _proposal(command: bytes, session: int, number: int, history: int, timeout: 
 
 
 class Node(Handle):
-    """async with Node(machine, name) as node: ...
+    """async with Node(machine, name, group) as node: ...
 
     Commands are applied in the event loop.  If the node fails, it logs the reason, its requests
     fail, and the end of the with block raises the reason.  Timeouts are in seconds."""
@@ -169,7 +169,7 @@ class Node(Handle):
 
 
 class BlockingNode(Handle):
-    """with BlockingNode(machine, name) as node: ...
+    """with BlockingNode(machine, name, group) as node: ...
 
     Like Node, but commands are applied only while one of its methods waits.  So pause with run(),
     and not with time.sleep().  A call that overlaps that of another thread raises NotDone.
