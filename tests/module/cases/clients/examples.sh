@@ -115,9 +115,10 @@ account_as() {
 	counter_at 1
 }
 account_ends() { [ -z "${counters[1]:-}" ] || { kill "${counters[1]}"; wait "${counters[1]}" || counters=(); }; }
+# rollback_is_refused INDEX: version 1 stops there, and version 2 returns.
 rollback_is_refused() {
 	account_ends
-	refused 1 "$1.*needs version 2 of this program" ns 1 python3 "$TMP/account1.py" demo
+	refused 1 "at index $1: .*needs version 2 of this program" ns 1 python3 "$TMP/account1.py" demo
 	account_as 2
 }
 
@@ -136,9 +137,10 @@ t_account() {
 	account_as 2
 	is "$(total 1 'needs version 22')" "invalid in version 1" "a typo"
 	is "$(total 1 'needs version 2')" "version 2" "the upgrade"
+	index=$(raft_get demo 1 applied)
 	is "$(total 1 'needs version 1')" "version 2" "an attempt to undo it"
 	is "$(total 1 'withdraw 30')" 75 "the new command"
-	rollback_is_refused 'failed at index'
+	rollback_is_refused "$index"
 	is "$(total 1 'deposit 0')" 75 "the balance after the second upgrade"
 	index=$(head -c 600K /dev/zero | ctl 1 propose -g demo --stdin)
 	until_true has_snapshot 1 $((index - 1)) || fail "no snapshot"
@@ -146,7 +148,7 @@ t_account() {
 	account_ends
 	raft_down demo 1
 	raft_up demo 1
-	rollback_is_refused snapshot
+	rollback_is_refused "$(raft_get demo 1 snapshot)"
 	is "$(total 1 'withdraw 5')" 70 "the balance from the snapshot"
 }
 t "examples/account.py: upgrade, rollback and upgrade lose no command" t_account 1
