@@ -208,7 +208,7 @@ static int observe(struct check *c, int fd)
 static void *check_run(void *arg)
 {
 	struct check *c = arg;
-	int fd = raft_ioc_open(O_RDONLY), err;
+	int fd = raft_ioc_open_for(c->name, O_RDONLY), err;
 
 	if (fd < 0) {
 		cause_add(c, 0, "NO DEVICE", RAFT_DEVICE ": %s; see raftctl status", strerror(-fd));
