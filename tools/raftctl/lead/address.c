@@ -224,7 +224,7 @@ static uint8_t added_prefix(const struct lead_address *a)
 static int gate_install(struct lead *l)
 {
 	struct raft_ioc_gate gate = {
-		.term = l->node.right->term,
+		.term = l->node.lease->term,
 		.drain_ms = l->command ? l->node.stop_ms : 0,
 	};
 	const struct lead_address *a;
@@ -280,11 +280,11 @@ static int address_ensure(struct lead *l, struct lead_address *a, bool due)
 	if (survey.ahead && survey.has_own && !lead_netlink_delete(a, survey.prefix))
 		survey.prefix = 0;
 	due |= !survey.prefix;
-	l->node.right->adding = true;
-	if (due && !l->node.right->lost)
+	l->node.lease->adding = true;
+	if (due && !l->node.lease->lost)
 		ret = lead_netlink_add(a, added_prefix(a), route);
-	l->node.right->adding = false;
-	if (l->node.right->lost)
+	l->node.lease->adding = false;
+	if (l->node.lease->lost)
 		return CTL_OK;
 	if (ret) {
 		lead_tell("cannot add %s: %s", a->text, strerror(-ret));

@@ -29,10 +29,10 @@ int lead_fence_open(struct lead *l)
 
 /**
  * lead_fence_arm() - arm the fence, if the operator wants one
- * @l: the service, which has its right and has not started
+ * @l: the service, which has a lease and has not started
  * @token: of the claim
  *
- * Return: CTL_OK; -1: the right is lost already; else the exit code of an explained failure.
+ * Return: CTL_OK; -1: the lease is lost already; else the exit code of an explained failure.
  */
 int lead_fence_arm(struct lead *l, uint64_t token)
 {
@@ -41,8 +41,8 @@ int lead_fence_arm(struct lead *l, uint64_t token)
 	if (!l->fence)
 		return CTL_OK;
 	/* First the token: the guard must find it if the keeper dies in the call. */
-	l->node.right->fence = token;
-	ret = raft_ioc_fence_arm(l->node.fd, token, l->node.right->term, l->node.right->lease_ms,
+	l->node.lease->fence = token;
+	ret = raft_ioc_fence_arm(l->node.fd, token, l->node.lease->term, l->node.lease->longest_ms,
 				 l->node.stop_ms);
 	if (ret == -ESTALE)
 		return -1;

@@ -38,7 +38,7 @@ static uint32_t count_keepers(const struct ctl_snapshot *snap)
 static struct lead_facts facts_of(const struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
-	bool leads = st->role == RAFT_ROLE_LEADER, serves = l->node.right->term;
+	bool leads = st->role == RAFT_ROLE_LEADER, serves = l->node.lease->term;
 
 	return (struct lead_facts) {
 		.now = lead_clock(),
@@ -187,7 +187,7 @@ void lead_fit_update(struct lead *l)
  */
 void lead_fit_stopping(struct lead *l)
 {
-	if (l->node.snap.st.term > l->node.right->term)
+	if (l->node.snap.st.term > l->node.lease->term)
 		set_rank(l, LEAD_LAST, "the service has not stopped yet");
 	else
 		lead_fit_report(l, 0);

@@ -69,9 +69,9 @@ static int keeper_begin(struct lead *l, const char *group)
 
 	if (code)
 		return code;
-	l->node.right = mmap(NULL, sizeof(*l->node.right), PROT_READ | PROT_WRITE,
+	l->node.lease = mmap(NULL, sizeof(*l->node.lease), PROT_READ | PROT_WRITE,
 			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (l->node.right == MAP_FAILED) {
+	if (l->node.lease == MAP_FAILED) {
 		ctl_warn("out of memory");
 		return CTL_FAILED;
 	}

@@ -42,9 +42,9 @@ void lead_line_release(const struct lead_node *node, uint64_t line)
 /* Say that the service has stopped on this node. */
 void lead_release(const struct lead_node *node)
 {
-	uint64_t line = node->right->line;
+	uint64_t line = node->lease->line;
 
-	node->right->line = 0;
+	node->lease->line = 0;
 	if (line)
 		lead_line_release(node, line);
 }

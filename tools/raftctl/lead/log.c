@@ -198,7 +198,7 @@ static uint64_t line_note(struct lead *l, int64_t result)
 	l->log.refused = result == -ENOSPC;
 	if (result <= 0)
 		return 0;
-	l->node.right->line = result;
+	l->node.lease->line = result;
 	return result;
 }
 
@@ -269,7 +269,7 @@ uint64_t lead_log_claim(struct lead *l, bool up)
 		snprintf(more, sizeof(more), " gate=%u", gate_wait(l));
 	if (!up)
 		strcat(more, " up=0");
-	l->node.right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
+	l->node.lease->longest_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
 	extend_report(l);
 	index = lead_line_propose(&l->node, st->term,
 				  "lead claim node=%u term=%llu boot=%s wait=%u%s", st->node_id,
@@ -296,7 +296,7 @@ bool lead_log_report(const struct lead *l, const struct lead_report *report)
 
 void lead_log_release(struct lead *l)
 {
-	if (l->node.right->line)
+	if (l->node.lease->line)
 		extend_report(l);
 	lead_release(&l->node);
 }

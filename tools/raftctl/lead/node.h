@@ -4,10 +4,10 @@
  *
  * Two processes watch over a service: the keeper (lead.c) starts and stops it, and the guard
  * (guard.c) kills it if the keeper is late.  Each has its own struct lead_node, and asks the kernel
- * by itself.  They share only struct lead_right.  The guard uses nothing but this header.
+ * by itself.  They share only struct lead_lease.  The guard uses nothing but this header.
  *
  * Times in ns are of CLOCK_BOOTTIME, unless a comment says otherwise: a machine that slept has
- * lost its right.
+ * lost its lease.
  */
 #ifndef _RAFTCTL_NODE_H
 #define _RAFTCTL_NODE_H
@@ -26,22 +26,22 @@
 #define LEAD_NOT_STARTED	(-1)	/* in place of a wait status: fork() has failed */
 
 /**
- * struct lead_right - the right of this node to run the service, in shared memory
+ * struct lead_lease - the lease under which this node runs the service, in shared memory
  * @term: the service may run while this node leads in this term; 0: nothing runs
  * @until: no other node leads before then, as far as is known
  * @line: index of the last line of this node in the log that is to be released once nothing
  *	runs here, 0 if there is none
- * @lease_ms: the longest lease that counts: others wait as if each were so long
- * @lost: the right ended before the command, which was killed or not even started
+ * @longest_ms: the longest lease that counts: others wait as if each were so long
+ * @lost: the lease ended before the command, which was killed or not even started
  * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
  *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
  * @fence: token with which the fence was armed last, 0 without --fence
  */
-struct lead_right {
+struct lead_lease {
 	uint64_t term;
 	uint64_t until;
 	uint64_t line;
-	uint32_t lease_ms;
+	uint32_t longest_ms;
 	atomic_bool lost;
 	atomic_bool adding;
 	atomic_ullong fence;
@@ -147,8 +147,8 @@ struct lead_child {
  * @name: of the group
  * @fd: the device, attached
  * @snap: the group at the last lead_look()
- * @right: shared by keeper and guard
- * @stop_ms: the service is gone within this time after the right has ended
+ * @lease: shared by keeper and guard
+ * @stop_ms: the service is gone within this time after the lease has ended
  * @has_command: the service has a program
  * @has_hooks: it has --post-up or --pre-down
  * @lock: a locked file that excludes other keepers of this node
@@ -162,7 +162,7 @@ struct lead_node {
 	char name[RAFT_NAME_LEN];
 	int fd;
 	struct ctl_snapshot snap;
-	struct lead_right *right;
+	struct lead_lease *lease;
 	uint32_t stop_ms;
 	bool has_command;
 	bool has_hooks;
@@ -179,8 +179,8 @@ static inline bool lead_leased(const struct lead_node *node)
 {
 	const struct raft_ioc_status *st = &node->snap.st;
 
-	return st->role == RAFT_ROLE_LEADER && st->term == node->right->term &&
-	       st->lease_left_ns && !node->right->lost;
+	return st->role == RAFT_ROLE_LEADER && st->term == node->lease->term &&
+	       st->lease_left_ns && !node->lease->lost;
 }
 
 #define lead_for_each_address(node, a) \
@@ -189,7 +189,7 @@ static inline bool lead_leased(const struct lead_node *node)
 /* guard.c */
 __attribute__((noreturn)) void lead_guard_run(struct lead_node node, int keeper_fd);
 
-/* right.c */
+/* lease.c */
 int lead_sleep(struct lead_node *node, int ms);
 bool lead_has_lease(struct ctl_snapshot *snap);
 bool lead_look(struct lead_node *node);

@@ -21,7 +21,7 @@ void lead_report_begin(struct lead *l, uint64_t token)
 {
 	l->record.starts++;
 	l->record.token = token;
-	l->record.term = l->node.right->term;
+	l->record.term = l->node.lease->term;
 	l->record.report = (struct lead_report) {
 		.claim = token,
 		.term = l->record.term,
@@ -94,7 +94,7 @@ static bool note_stop(struct lead_report *report)
 /* Note the state of the service, and report any change. */
 void lead_report_poll(struct lead *l)
 {
-	/* The right may have ended before the start. */
+	/* The lease may have ended before the start. */
 	if (!l->record.token)
 		return;
 	if (lead_is_stopping(l) ? note_stop(&l->record.report) : note_progress(l))

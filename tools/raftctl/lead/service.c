@@ -20,15 +20,15 @@
 /* Look again: does this node have a lease in the term of its claim? */
 static bool lease_holds(struct lead *l)
 {
-	return lead_look(&l->node) && l->node.snap.st.term == l->node.right->term;
+	return lead_look(&l->node) && l->node.snap.st.term == l->node.lease->term;
 }
 
 static void command_exec(struct lead *l)
 {
 	lead_process_set_token(l);
 	/* The last moment: this process may have stood still since the claim. */
-	if (!lease_holds(l) || l->node.right->lost) {
-		l->node.right->lost = true;
+	if (!lease_holds(l) || l->node.lease->lost) {
+		l->node.lease->lost = true;
 		_exit(CTL_FAILED);
 	}
 	execvp(l->command[0], l->command);
@@ -36,15 +36,15 @@ static void command_exec(struct lead *l)
 	_exit(LEAD_NOT_FOUND);
 }
 
-/* Has this node lost the right?  Without a lease it may come back for a moment. */
-static bool right_lost(struct lead *l)
+/* Has this node lost the lease for good?  A leader may renew it after a short lapse. */
+static bool lease_lost(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 
-	if (lease_holds(l) || l->node.right->lost)
-		return l->node.right->lost;
-	return st->role != RAFT_ROLE_LEADER || st->term != l->node.right->term ||
-	       lead_clock() > l->node.right->until + l->node.stop_ms / 4 * RAFT_NS_PER_MS;
+	if (lease_holds(l) || l->node.lease->lost)
+		return l->node.lease->lost;
+	return st->role != RAFT_ROLE_LEADER || st->term != l->node.lease->term ||
+	       lead_clock() > l->node.lease->until + l->node.stop_ms / 4 * RAFT_NS_PER_MS;
 }
 
 /* Begin to stop the service.  @code is the reason, see struct lead_run. */
@@ -75,12 +75,12 @@ static void command_start(struct lead *l)
 	lead_check_reset(l);
 }
 
-/* The command has exited.  Returns its exit code, or LEAD_AGAIN if it was killed with the right. */
+/* Returns the exit code of the command, or LEAD_AGAIN if it was killed for lack of a lease. */
 static int command_result(struct lead *l)
 {
 	int code = l->service.status;
 
-	if (l->node.right->lost)
+	if (l->node.lease->lost)
 		return LEAD_AGAIN;
 	if (!lead_exit_signal && !l->check.group && !l->hooks.running &&
 	    !lead_cgroup_empty(&l->node))
@@ -107,10 +107,10 @@ static void command_watch(struct lead *l)
 	}
 }
 
-/* A command that the operator has asked to exit keeps its addresses, and still needs the right. */
-static void right_watch(struct lead *l)
+/* A command that the operator has asked to exit keeps its addresses, and still needs the lease. */
+static void lease_watch(struct lead *l)
 {
-	bool lost = right_lost(l);
+	bool lost = lease_lost(l);
 
 	if (l->run.code || (lead_is_stopping(l) && !l->service.pid)) {
 		lead_address_watch(l, false);
@@ -160,7 +160,7 @@ static void await_pre_down(struct lead *l)
 	l->run.since = lead_clock();
 }
 
-/* A failed command is killed after half of the time to stop, and any other with the right. */
+/* A failed command is killed after half of --stop, and any other once the lease is lost. */
 static void await_exit(struct lead *l)
 {
 	struct lead_run *run = &l->run;
@@ -170,7 +170,7 @@ static void await_exit(struct lead *l)
 	/* command_watch() has yet to take the exit code. */
 	if (!run->code && run->command_since)
 		return;
-	if (l->service.pid && !l->node.right->lost && !overdue)
+	if (l->service.pid && !l->node.lease->lost && !overdue)
 		return;
 	run->phase = LEAD_PHASE_KILLING;
 	run->since = lead_clock();
@@ -235,10 +235,10 @@ void lead_service_start(struct lead *l, uint64_t token)
 	lead_hook_reset(l);
 	if (l->command)
 		lead_check_reset(l);
-	l->node.right->lost = false;
+	l->node.lease->lost = false;
 	/* The guard looks at both as soon as there is a term. */
-	l->node.right->until = lead_clock();
-	l->node.right->term = l->node.snap.st.term;
+	l->node.lease->until = lead_clock();
+	l->node.lease->term = l->node.snap.st.term;
 	if (!lead_exit_signal && lease_holds(l)) {
 		lead_state(l, "the service starts on node %u, token %llu", l->node.snap.st.node_id,
 			   lead_token(l, token));
@@ -268,7 +268,7 @@ int lead_service_step(struct lead *l)
 	int ms;
 
 	command_watch(l);
-	right_watch(l);
+	lease_watch(l);
 	if (!lead_is_stopping(l))
 		serve(l);
 	if (l->run.phase == LEAD_PHASE_PRE_DOWN)

@@ -169,7 +169,7 @@ static int await_lease(struct lead *l, struct lead_turn *t)
 	if (st->role == RAFT_ROLE_LEADER)
 		ms = MIN(ms, (int)st->heartbeat_ms / 4 + 1);
 	else
-		l->node.right->line = 0;
+		l->node.lease->line = 0;
 	waiting_tell(l);
 	request_transfer(l, t);
 	ret = lead_sleep(&l->node, ms);

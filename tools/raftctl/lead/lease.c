@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * right.c - for how long the service may run here, and how keeper and guard end it.
+ * lease.c - tracks the lease under which the service runs, and kills the service after it.
  *
- * The right of this node ends with its lease: until then a majority follows no other leader.
+ * While this node has a lease, a majority follows no other leader.
  * The next leader starts the service only after a wait that is longer than this lease and the
  * time to stop, lead_log_wait().  So all must be gone in @stop_ms after the lease:
  *
@@ -60,13 +60,13 @@ bool lead_has_lease(struct ctl_snapshot *snap)
 
 /**
  * lead_look() - ask the kernel how things stand
- * @node: this node; its right is extended if there is a lease
+ * @node: this node; @node->lease is extended if the kernel has renewed the lease
  *
  * Return: whether this node leads and has a lease.
  */
 bool lead_look(struct lead_node *node)
 {
-	uint64_t now = lead_clock(), until, most = node->right->lease_ms * RAFT_NS_PER_MS;
+	uint64_t now = lead_clock(), until, most = node->lease->longest_ms * RAFT_NS_PER_MS;
 	struct raft_ioc_status *st = &node->snap.st;
 
 	if (raft_ioc_status(node->fd, st, node->snap.peers)) {
@@ -79,31 +79,31 @@ bool lead_look(struct lead_node *node)
 		return false;
 	/* Others were told how long a lease is when this node claimed the service. */
 	until = now + (st->lease_left_ns < most ? st->lease_left_ns : most);
-	if (st->term == node->right->term && until > node->right->until)
-		node->right->until = until;
+	if (st->term == node->lease->term && until > node->lease->until)
+		node->lease->until = until;
 	return true;
 }
 
 /**
- * lead_enforce() - kill the service if its right ended too long ago
+ * lead_enforce() - kill the service if its lease ended too long ago
  * @node: this node
  */
 void lead_enforce(struct lead_node *node)
 {
 	/* Read first: the keeper may make a new claim while the guard is here. */
-	uint64_t fence = node->right->fence;
-	/* The end of the last right whose processes are known to be gone. */
+	uint64_t fence = node->lease->fence;
+	/* The end of the last lease whose processes are known to be gone. */
 	static uint64_t cleared;
-	uint64_t until = node->right->until;
+	uint64_t until = node->lease->until;
 	bool adding, gone;
 
-	if (node->right->term && !lead_leased(node))
+	if (node->lease->term && !lead_leased(node))
 		lead_cgroup_kill_hook(node);
-	if (!node->right->term ||
-	    lead_clock() <= node->right->until + node->stop_ms / 2 * RAFT_NS_PER_MS)
+	if (!node->lease->term ||
+	    lead_clock() <= node->lease->until + node->stop_ms / 2 * RAFT_NS_PER_MS)
 		return;
-	node->right->lost = true;
-	adding = node->right->adding;
+	node->lease->lost = true;
+	adding = node->lease->adding;
 	lead_cgroup_kill(node);
 	gone = lead_address_remove(node);
 	if (cleared != until && lead_descendants_gather(node)) {
@@ -158,12 +158,12 @@ void lead_kill_orphans(struct lead_node *node)
 		poll(NULL, 0, ms);
 }
 
-/* Remove the addresses and give up the right, after the last process of the program has gone. */
+/* Remove the addresses and forget the lease, after the last process of the program has gone. */
 void lead_end(struct lead_node *node)
 {
 	if (lead_address_remove(node))
-		lead_fence_disarm(node, node->right->fence);
+		lead_fence_disarm(node, node->lease->fence);
 	else
-		node->right->line = 0;	/* no release: the next node must wait */
-	node->right->term = 0;
+		node->lease->line = 0;	/* no release: the next node must wait */
+	node->lease->term = 0;
 }
