@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # purity.sh - proves with nm that the core stays pure: its objects may refer to
-# each other, to raft_payload_get/put/bytes, crc32c, a cipher and the memory and string functions
+# each other, to raft_payload_*(), crc32c, a cipher and the memory and string functions
 # that a compiler emits, and to nothing else. No clock, lock, allocator, printk.
 #
 #   purity.sh        compiles the pure folders of kmod/, and checks; TAP on stdout
@@ -9,7 +9,7 @@ set -eu
 cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-allowed='^(raft_payload_(get|put|bytes)|crc32c|raft_cipher_(seal|open)|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|bcmp|__stack_chk_(fail|guard)|_GLOBAL_OFFSET_TABLE_)$'
+allowed='^(raft_payload_(get|put|bytes|may_use_reserve)|crc32c|raft_cipher_(seal|open)|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|bcmp|__stack_chk_(fail|guard)|_GLOBAL_OFFSET_TABLE_)$'
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 n=0

@@ -245,10 +245,10 @@ struct raft_event {
 	u8 space;		/* RAFT_SPACE_*, judged by written bytes. */
 };
 
-/* Return the bytes of @log_reserve that a command, or the record of a @service, must leave free. */
-static inline u32 raft_space_reserve(u32 log_reserve, bool service)
+/* Return the bytes of @log_reserve that a command must leave free. */
+static inline u32 raft_space_reserve(u32 log_reserve, bool may_use)
 {
-	return service ? log_reserve / 4 : log_reserve;
+	return may_use ? log_reserve / 4 : log_reserve;
 }
 
 #define RAFT_UP_PERSIST		0x01	/* .persist */
@@ -429,6 +429,13 @@ void raft_payload_get(void *payload);
 void raft_payload_put(void *payload);
 /* Return a payload's data. The core writes to a payload only before sharing it. */
 void *raft_payload_bytes(void *payload);
+/* May this command of @len bytes use the reserve of a full log? See space.c. */
+bool raft_payload_may_use_reserve(void *payload, u32 len);
+
+static inline bool raft_may_use_reserve(const struct raft_entry *e)
+{
+	return e->payload && raft_payload_may_use_reserve(e->payload, e->len);
+}
 
 /* A pool of free extents. Each core has one, and the cores of one thread may share one. */
 struct raft_extent_pool {
@@ -473,7 +480,6 @@ int raft_snapshot_check(const u8 *meta, u64 len, const struct raft_snapshot *s);
 u32 raft_image_length(const u8 *buf);
 void raft_image_mark_dropped(u8 *buf);
 bool raft_image_dropped(const u8 *buf);
-bool raft_entry_is_service(const struct raft_entry *e);
 size_t raft_replay_size(void);
 int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 		      const struct raft_snapshot *s, const u8 *meta, u64 len);

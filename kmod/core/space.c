@@ -3,9 +3,9 @@
  * space.c - a full log refuses commands, and nothing else.
  *
  * Elections, readmissions and membership changes need entries too, so commands stop at a reserve
- * before the end of the log. The records of "raftctl lead" may use most of that reserve, so that a
- * service can still move. Only proposals are checked. A follower stores commands in its reserve,
- * because it could not skip one to get the no-op behind it.
+ * before the end of the log. The shell may allow a command to use most of that reserve. Only
+ * proposals are checked. A follower stores commands in its reserve, because it could not skip one
+ * to get the no-op behind it.
  *
  * Logs fill at different rates, so followers report their space in heartbeat replies:
  *
@@ -18,29 +18,8 @@
 #include "raft_env.h"
 #include "internal.h"
 
-#define SERVICE_RECORD_MAX	160
-
 /* A leader hands over after this many checks without room, one per election timeout. */
 #define STUCK_CHECKS		2
-
-static bool command_starts(const struct raft_entry *e, const char *prefix)
-{
-	const char *text = raft_payload_bytes(e->payload);
-	u32 i;
-
-	for (i = 0; i < e->len && prefix[i]; i++)
-		if (text[i] != prefix[i])
-			return false;
-	return i < e->len;
-}
-
-/* Is the command @e one of those that tools/raftctl/lead/log.c defines? Any context. */
-bool raft_entry_is_service(const struct raft_entry *e)
-{
-	return e->payload && e->len <= SERVICE_RECORD_MAX &&
-	       (command_starts(e, "lead here node=") || command_starts(e, "lead claim node=") ||
-		command_starts(e, "lead release line="));
-}
 
 /* Tell the shell that an entry of @len bytes does not fit, if @reserve bytes must stay free. */
 void raft_space_lacks(struct raft *r, u32 len, u32 reserve)
@@ -63,27 +42,27 @@ static bool leaves_free(const struct raft *r, const struct raft_entry *e, u32 re
 bool raft_space_accepts(const struct raft *r, const struct raft_entry *e)
 {
 	return leaves_free(r, e, r->step.log_reserve) ||
-	       leaves_free(r, e, raft_space_reserve(r->step.log_reserve, raft_entry_is_service(e)));
+	       leaves_free(r, e, raft_space_reserve(r->step.log_reserve, raft_may_use_reserve(e)));
 }
 
-static bool may_use_reserve(struct raft *r, const struct raft_entry *e, bool service)
+static bool fits_in_reserve(struct raft *r, const struct raft_entry *e, bool allowed)
 {
-	u32 reserve = raft_space_reserve(r->step.log_reserve, service);
+	u32 reserve = raft_space_reserve(r->step.log_reserve, allowed);
 
 	if (leaves_free(r, e, reserve))
-		return service;
+		return allowed;
 	raft_space_lacks(r, e->len, reserve);
 	return false;
 }
 
 /*
  * May this leader append the proposal @e? If not, the proposal waits on its origin. A node's
- * proposals stay in order, so if its @newest one is a service record, that record takes @e along.
+ * proposals stay in order, so if its @newest one may use the reserve, @e may too.
  */
 bool raft_space_admits(struct raft *r, const struct raft_entry *e, const struct raft_entry *newest)
 {
 	return (leaves_free(r, e, r->step.log_reserve) && !r->space.quorum_full) ||
-	       may_use_reserve(r, e, raft_entry_is_service(e) || raft_entry_is_service(newest));
+	       fits_in_reserve(r, e, raft_may_use_reserve(e) || raft_may_use_reserve(newest));
 }
 
 /* For the followers, a full leader is the same as a full quorum: their commands wait. */

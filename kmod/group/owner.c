@@ -216,7 +216,7 @@ static const struct raft_update *step_proposals(struct raft_group_priv *p,
 
 	if (up->refused == -ENOSPC) {
 		const struct raft_entry *e = &ev->propose.entries[up->accepted];
-		u32 reserve = raft_space_reserve(p->log_reserve, raft_entry_is_service(e));
+		u32 reserve = raft_space_reserve(p->log_reserve, raft_may_use_reserve(e));
 
 		up->refused = raft_space_refusal(p, e->len, reserve);
 		up->flags |= RAFT_UP_FULL;

@@ -6,6 +6,7 @@
  * snapshots.  The kernel compacts this log, because a voter need not run any program.  A single
  * command of another kind disables this compaction. tools/raftctl/lead/log.c defines the commands.
  */
+#include "lib/service_record.h"
 #include "owner.h"
 #include "snapshot.h"
 
@@ -40,7 +41,8 @@ int raft_service_log_scan(struct raft_group *g, u64 last)
 		if (err)
 			break;
 		found |= e.type == RAFT_ENTRY_COMMAND;
-		if (e.type == RAFT_ENTRY_COMMAND && !raft_entry_is_service(&e)) {
+		if (e.type == RAFT_ENTRY_COMMAND &&
+		    !raft_service_record_matches(e.payload, e.len)) {
 			WRITE_ONCE(g->priv->policy.service.foreign, index);
 			err = -ENOTEMPTY;
 		}

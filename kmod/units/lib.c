@@ -6,6 +6,7 @@
 #include "lib/crc32c.c"
 #include "lib/payload.c"
 #include "lib/printk.c"
+#include "lib/service_record.c"
 #include "lib/settings.c"
 #include "lib/thread.c"
 #include "lib/watch.c"

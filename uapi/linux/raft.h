@@ -85,6 +85,11 @@
  * the status), the command never fits.  With RAFT_FEATURE_LOG_RESERVE, commands and new sessions
  * leave a sixteenth of the log free, at most 4000 KiB, so that all other calls still work.
  *
+ * Commands are opaque, except for the service records of "raftctl lead".  A service record has at
+ * most 160 bytes: "lead here node=", "lead claim node=" or "lead release line=", and at least one
+ * more byte.  It may use three quarters of the reserve.  A node without a state machine compacts
+ * its log unasked if all commands in it are service records.  Do not use these prefixes otherwise.
+ *
  * MEMBERS, TRANSFER and JOIN classify errors in @outcome.  Initialize it to 0, because EBADF,
  * E2BIG, EFAULT and EPERM leave it unchanged.  With RAFT_OUTCOME_NONE or RAFT_OUTCOME_UNKNOWN, the
  * table above applies.  With the outcomes below, the request definitely did not take effect:

@@ -32,3 +32,10 @@ void *raft_payload_bytes(void *payload)
 {
 	return payload;
 }
+
+bool raft_payload_may_use_reserve(void *payload, u32 len)
+{
+	(void)payload;
+	(void)len;
+	return false;
+}

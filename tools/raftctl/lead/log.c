@@ -14,7 +14,7 @@
  * has begun.  A report begins like a "here" line, so that every module compacts it, but older
  * keepers cannot parse it and skip it.  "worked=1" says that the keeper has seen the service work.
  *
- * The kernel knows how these lines begin, and compacts them: kmod/group/service_log.c.
+ * The kernel knows how these lines begin, and compacts them: see "service record" in raft.h.
  *
  * All but a release count only if their record has the term that they name.  The kernel keeps a
  * proposal until some node leads, and late ones must mean nothing.  So in its term only the

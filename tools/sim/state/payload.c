@@ -107,6 +107,13 @@ void *raft_payload_bytes(void *payload)
 	return p->text;
 }
 
+/* In a scenario, the command "urgent" stands for the module's service records. */
+bool raft_payload_may_use_reserve(void *payload, u32 len)
+{
+	(void)len;
+	return !strcmp(raft_payload_bytes(payload), "urgent");
+}
+
 /**
  * raft_payload_get() - the core takes a reference
  * @payload: handle
