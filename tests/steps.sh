@@ -313,7 +313,7 @@ kunit_debug() { tests/kunit.sh um-debug; }
 
 # on_module NAME OPTION...: the scenarios under User-mode Linux. The lab skips some, and says why.
 # One more skip is a failure, or a fault of the lab could hide any number of scenarios.
-LAB_SKIPS=87
+LAB_SKIPS=88
 on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "${@:2}" "${SCENARIOS[@]}"; }
 
 module_um() {

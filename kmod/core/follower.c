@@ -220,7 +220,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 
 	if (fresh) {
 		raft_fitness_note_heartbeat(r, m);
-		r->space.quorum_full = m->fitness_map & RAFT_MAP_QUORUM_FULL;
+		raft_space_note_heartbeat(r, m);
 	}
 	if (fresh && m->fitness_map & RAFT_MAP_HELD)
 		raft_admin_request_prolong(r);

@@ -159,6 +159,8 @@ struct raft_fitness_state {
 struct raft_space_state {
 	bool quorum_full;	/* The latest leader found no quorum with room for commands. */
 	u8 stuck_checks;	/* Leader: consecutive checks that found RAFT_SPACE_STUCK. */
+	u64 full_term;		/* Follower: the term in which @quorum_full was announced, or 0. */
+	u64 refuse_at;		/* Follower: when to start refusing commands in @full_term. */
 };
 
 /* Persistence (thesis 3.8). Writes go to the write-ahead log (WAL) in numbered batches. */
@@ -350,6 +352,7 @@ bool raft_leader_confirmed(const struct raft *r);
 void raft_space_lacks(struct raft *r, u32 len, u32 reserve);
 bool raft_space_accepts(const struct raft *r, const struct raft_entry *e);
 bool raft_space_admits(struct raft *r, const struct raft_entry *e, const struct raft_entry *newest);
+void raft_space_note_heartbeat(struct raft *r, const struct raft_msg *m);
 u64 raft_space_heartbeat_bits(const struct raft *r);
 void raft_space_fill_reply(const struct raft *r, struct raft_msg *m);
 void raft_space_note_reply(struct raft *r, struct raft_peer *p, const struct raft_msg *m);

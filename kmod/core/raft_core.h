@@ -269,6 +269,7 @@ static inline u32 raft_space_reserve(u32 log_reserve, bool may_use)
 #define RAFT_UP_FETCH		0x8000	/* .fetch: read evicted entries */
 #define RAFT_UP_INCARNATION	0x10000	/* .incarnation */
 #define RAFT_UP_FULL		0x20000	/* .full_len: an entry found no room on disk */
+#define RAFT_UP_GROUP_FULL	0x40000	/* .refused is -ENOSPC because of other nodes' logs */
 
 /* struct raft_persist.what */
 #define RAFT_PERSIST_HARD_STATE	0x01

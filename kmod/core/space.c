@@ -12,14 +12,19 @@
  * - If no quorum has room, the leader holds commands back, which saves the followers' reserves.
  *   Heartbeats announce this, so that the next leader holds commands back from the start.
  * - If the leader is full and a quorum of the others has ample room, it hands over (transfer.c).
+ * - If the leader keeps holding commands back, followers that expect no snapshot refuse new ones.
+ *   Otherwise each would time out with an unknown outcome, and commit whenever room is made.
  *
- * Older versions report nothing, and so cause neither.
+ * Older versions report nothing, and so cause none of this.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /* A leader hands over after this many checks without room, one per election timeout. */
 #define STUCK_CHECKS		2
+
+/* A follower refuses commands after this many election timeouts, which outlast a hand-over. */
+#define REFUSE_TIMEOUTS		5
 
 /* Tell the shell that an entry of @len bytes does not fit, if @reserve bytes must stay free. */
 void raft_space_lacks(struct raft *r, u32 len, u32 reserve)
@@ -38,11 +43,22 @@ static bool leaves_free(const struct raft *r, const struct raft_entry *e, u32 re
 	return raft_append_cost(r, e->len) + reserve <= r->step.log_room;
 }
 
-/* May this node accept the proposal @e? */
+static bool group_stays_full(const struct raft *r)
+{
+	return r->space.quorum_full && r->space.full_term == r->term && r->leader &&
+	       r->now >= r->space.refuse_at && r->self->space & RAFT_SPACE_PLAIN;
+}
+
+/* May this node accept the proposal @e? Sets RAFT_UP_GROUP_FULL if only other logs lack room. */
 bool raft_space_accepts(const struct raft *r, const struct raft_entry *e)
 {
-	return leaves_free(r, e, r->step.log_reserve) ||
-	       leaves_free(r, e, raft_space_reserve(r->step.log_reserve, raft_may_use_reserve(e)));
+	if (!leaves_free(r, e, r->step.log_reserve))
+		return raft_may_use_reserve(e) &&
+		       leaves_free(r, e, raft_space_reserve(r->step.log_reserve, true));
+	if (!group_stays_full(r) || raft_may_use_reserve(e))
+		return true;
+	r->up->flags |= RAFT_UP_GROUP_FULL;
+	return false;
 }
 
 static bool fits_in_reserve(struct raft *r, const struct raft_entry *e, bool allowed)
@@ -69,6 +85,19 @@ bool raft_space_admits(struct raft *r, const struct raft_entry *e, const struct 
 u64 raft_space_heartbeat_bits(const struct raft *r)
 {
 	return r->space.quorum_full || r->self->space & RAFT_SPACE_FULL ? RAFT_MAP_QUORUM_FULL : 0;
+}
+
+/* On a follower, record whether the newest heartbeat @m says that commands are held back. */
+void raft_space_note_heartbeat(struct raft *r, const struct raft_msg *m)
+{
+	r->space.quorum_full = m->fitness_map & RAFT_MAP_QUORUM_FULL;
+	if (!r->space.quorum_full) {
+		r->space.full_term = 0;
+	} else if (r->space.full_term != r->term) {
+		r->space.full_term = r->term;
+		r->space.refuse_at = r->now +
+				     REFUSE_TIMEOUTS * max(r->cfg.election_timeout, m->timeout_ns);
+	}
 }
 
 /* Add this node's space to its heartbeat reply @m. Priority 0 also stops an older leader. */

@@ -214,7 +214,7 @@ static const struct raft_update *step_proposals(struct raft_group_priv *p,
 {
 	struct raft_update *up = owner_step(p, ev);
 
-	if (up->refused == -ENOSPC) {
+	if (up->refused == -ENOSPC && !(up->flags & RAFT_UP_GROUP_FULL)) {
 		const struct raft_entry *e = &ev->propose.entries[up->accepted];
 		u32 reserve = raft_space_reserve(p->log_reserve, raft_may_use_reserve(e));
 

@@ -109,6 +109,11 @@ void raft_space_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 		tell_full(p);
 	}
 	p->space = space_flags(p, wal);
+	if (!READ_ONCE(p->g->machine.known) && !raft_snapshot_policy_cuts(p))
+		p->space |= RAFT_SPACE_PLAIN;
+	/* Wake the pollers that this node has refused because of other nodes' logs. */
+	if (p->g->pub.st.quorum_full && !p->st.quorum_full)
+		raft_propose_room(&p->requests);
 	/* The kernel could not compact at the time of the refusal, but perhaps it can now. */
 	if (p->space & RAFT_SPACE_SHORT)
 		raft_snapshot_makes_room(p, p->log_reserve + wal->command_room + 1);

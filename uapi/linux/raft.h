@@ -84,6 +84,8 @@
  * your own deadline.  If ENOSPC persists while the log is empty (@first is above @last in
  * the status), the command never fits.  With RAFT_FEATURE_LOG_RESERVE, commands and new sessions
  * leave a sixteenth of the log free, at most 4000 KiB, so that all other calls still work.
+ * A follower also returns ENOSPC after five election timeouts of RAFT_STATUS_QUORUM_FULL under one
+ * leader, unless it has a state machine or retention, or is a witness.
  *
  * Commands are opaque, except for the service records of "raftctl lead".  A service record has at
  * most 160 bytes: "lead here node=", "lead claim node=" or "lead release line=", and at least one

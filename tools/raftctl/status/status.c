@@ -158,7 +158,8 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 			fprintf(out, "  FULL     the log of node %u: %s\n",
 				snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
 	if (ctl_quorum_full_note(snap))
-		fprintf(out, "  FULL     commands wait, because %s\n", ctl_quorum_full_note(snap));
+		fprintf(out, "  FULL     commands wait or are refused, because %s\n",
+			ctl_quorum_full_note(snap));
 	if (ctl_retention_note(snap))
 		fprintf(out, "  NOTE     retention: %s\n", ctl_retention_note(snap));
 	if (will_fill(snap))

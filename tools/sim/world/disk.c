@@ -65,11 +65,14 @@ u64 sim_disk_room(const struct sim_node *n)
 /* Return the RAFT_SPACE_* of a log with this @room.  A log without a reserve reports nothing. */
 u8 sim_disk_space(const struct sim_node *n, u64 room)
 {
+	/* A node counts as having a state machine once it has compacted its log. */
+	u8 plain = n->disk.base ? 0 : RAFT_SPACE_PLAIN;
+
 	if (!n->disk.reserve)
 		return 0;
 	if (room < n->disk.reserve + raft_entry_disk_bytes(1))
-		return RAFT_SPACE_FULL | RAFT_SPACE_SHORT | RAFT_SPACE_STUCK;
-	return room - n->disk.reserve >= n->disk.room / 8 ? RAFT_SPACE_AMPLE : 0;
+		return plain | RAFT_SPACE_FULL | RAFT_SPACE_SHORT | RAFT_SPACE_STUCK;
+	return plain | (room - n->disk.reserve >= n->disk.room / 8 ? RAFT_SPACE_AMPLE : 0);
 }
 
 static void queue(struct sim *s, struct sim_node *n, struct sim_write *w)

@@ -68,6 +68,41 @@ t_space_service() {
 }
 t "a service's records pass a waiting command, and leave room for a membership change" t_space_service 2
 
+t_space_follower_refuses() {
+	create
+	joins 2 --log-size 2M
+	fill_up 1
+	sleep 7
+	refused 1 'log is full; nothing was proposed' ctl 2 propose refused
+	ctl 2 propose 'lead release line=1'
+	refused 1 'log is full' ctl 2 propose 'lead release line='
+	sleep 3
+	refused 1 'log is full' ctl 2 propose refused
+	probe 2 poll-out g 20000 >"$TMP/poller" &
+	until_true test -s "$TMP/poller"
+	ctl 1 set g RetainEntries=5
+	wait $!
+	ctl 2 propose again
+	! raft_log g 2 | grep -x refused || fail "a refused command was committed"
+}
+t "a follower of a full leader refuses commands, and wakes pollers when there is room" t_space_follower_refuses 2
+
+t_space_follower_waits() {
+	local i writers=()
+	create
+	for i in 2 3; do joins $i --log-size 2M --learner; done
+	ns 2 "$RAFT_TOOLS/module-machine" declare stay &
+	shows 2 state_machine yes
+	ctl 3 set g RetainEntries=100000
+	fill_up 1
+	sleep 7
+	for i in 2 3; do ctl $i propose waiting & writers+=($!); done
+	sleep 7
+	snap 1 --empty
+	all_succeed "${writers[@]}"
+}
+t "a follower with a state machine or retention waits for the full leader's snapshot" t_space_follower_waits
+
 t_space_exhausted() {
 	local i n
 	three
