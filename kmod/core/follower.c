@@ -254,7 +254,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	else
 		out.fitness = raft_fitness_own(r);
 	out.round = m->round;
-	out.priority = r->cfg.priority;
+	out.priority = raft_priority_reported(r);
 	raft_space_fill_reply(r, &out);
 	if (fresh && r->cfg.check_quorum)
 		out.vote_lease_ns = r->cfg.election_timeout;

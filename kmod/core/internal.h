@@ -155,6 +155,12 @@ struct raft_fitness_state {
 	u64 unreadable_until;	/* After a failed read of the log, unfit until this time. */
 };
 
+/* The suspension of this node's priority: priority.c. */
+struct raft_priority_state {
+	u64 slow_at;		/* When the last very slow write completed. */
+	u32 suspension;		/* Election timeouts from @slow_at until the priority counts. */
+};
+
 /* Log space: space.c. This node's RAFT_SPACE_* flags are in raft.self. */
 struct raft_space_state {
 	bool quorum_full;	/* The latest leader found no quorum with room for commands. */
@@ -297,6 +303,7 @@ struct raft {
 	struct raft_follower_state follower;
 	struct raft_leader_state lead;
 	struct raft_fitness_state fitness;
+	struct raft_priority_state priority;
 	struct raft_space_state space;
 	struct raft_disk_progress disk;
 	struct raft_outbox outbox;
@@ -347,6 +354,10 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e);
 void raft_commit_to(struct raft *r, u64 commit);
 u8 raft_bare_up_to(const struct raft *r, u64 index);
 bool raft_leader_confirmed(const struct raft *r);
+
+/* priority.c */
+void raft_priority_note_write(struct raft *r);
+u32 raft_priority_reported(const struct raft *r);
 
 /* space.c */
 void raft_space_lacks(struct raft *r, u32 len, u32 reserve);

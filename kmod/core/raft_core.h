@@ -39,6 +39,7 @@
  *   commit_stall.c                      a leader that cannot commit steps down
  *   heartbeat.c                         separate heartbeats, with optional replies
  *   fitness.c                           leadership goes to nodes whose programs work
+ *   priority.c                          a slow disk suspends a node's priority
  *   space.c                             a full log refuses only commands
  *   reorder.c                           buffering of out-of-order entries
  *   flow.c                              congestion control and retransmission timers

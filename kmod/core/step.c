@@ -338,6 +338,7 @@ static void handle_persisted(struct raft *r, const struct raft_event *ev)
 
 	if (seq <= r->disk.persisted_seq || seq > r->disk.submitted_seq)
 		return;
+	raft_priority_note_write(r);
 	r->disk.persisted_seq = seq;
 	r->disk.progress_at = r->now;
 	/*

@@ -56,9 +56,12 @@ static u64 rank_of(u8 fitness, u32 priority)
 
 static bool outranks_leader(const struct raft *r, const struct raft_peer *p)
 {
+	/* A priority from an earlier term may have been suspended since (priority.c). */
+	u32 priority = p->heartbeat.acked_round ? p->priority : 0;
+
 	if (raft_space_prefers(r, p))
 		return raft_rank(p->fitness) >= raft_rank(raft_fitness_own(r));
-	return rank_of(p->fitness, p->priority) > rank_of(raft_fitness_own(r), r->cfg.priority);
+	return rank_of(p->fitness, priority) > rank_of(raft_fitness_own(r), r->cfg.priority);
 }
 
 /* Prefer the higher rank, then a log that is not full, then the longer log. */

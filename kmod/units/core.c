@@ -36,6 +36,7 @@
 #include "core/outbox.c"
 #include "core/peer.c"
 #include "core/pending_voters.c"
+#include "core/priority.c"
 #include "core/progress.c"
 #include "core/proposal.c"
 #include "core/quorum.c"

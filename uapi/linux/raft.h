@@ -1068,7 +1068,8 @@ struct raft_ioc_set {
  * @match: leader only: highest index known to be durable there
  * @next: leader only: next index to send
  * @inflight: leader only: AppendEntries in flight
- * @priority: leader only: the member's last reported priority
+ * @priority: leader only: the member's last reported priority; 0 while its log is full, and for
+ *	300 to 4800 election timeouts after a write that took over half of one
  * @heard_ns: ns since the member's last message, all ones if there was none
  * @incarnation: the member's incarnation, 0 if unknown
  * @election_timeout_ms: as last reported; 0 if unknown, as without CheckQuorum.  Followers know
