@@ -379,6 +379,8 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 	if (raft_netns_is_ambiguous(g))
 		s.state |= RAFT_STATUS_UNNAMED;
 	raft_status_snapshot(&s, g);
+	if (pub->compaction_stuck)
+		s.snapshot_flags |= RAFT_SNAPSHOT_STUCK;
 	raft_gate_status(g, &s);
 	err = raft_status_peers(&s, g, pub, s.n_peers);
 	kfree(pub);

@@ -172,7 +172,7 @@ enum raft_fitness {
 #define RAFT_SPACE_AMPLE	0x1	/* many commands fit; excludes the next three flags */
 #define RAFT_SPACE_FULL		0x2	/* only the reserve is left */
 #define RAFT_SPACE_SHORT	0x4	/* a command was refused, and little room is left */
-#define RAFT_SPACE_STUCK	0x8	/* commands are refused, and no snapshot is under way */
+#define RAFT_SPACE_STUCK	0x8	/* commands do not fit, and no snapshot will help soon */
 #define RAFT_SPACE_PLAIN	0x10	/* the node has neither a state machine nor retention */
 /* The flags that raft_msg.fitness carries, and their position. */
 #define RAFT_SPACE_REPORTED	(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL)

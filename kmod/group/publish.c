@@ -333,6 +333,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	if (p->changed)
 		g->pub.conf = *raft_membership(p->core);
 	g->pub.full = p->full.told;
+	g->pub.compaction_stuck = p->policy.stuck;
 	g->pub.applied_serial = serial;
 	g->pub.timer_late_max = p->timer.late_max;
 	g->pub.timers_late = p->timer.late_count;

@@ -63,6 +63,7 @@ struct raft_snapshots;
  * @keys: the ids of the group's keys
  * @stray: an unknown group whose datagrams arrive at this port
  * @full: this node's log is full, and needs a snapshot to free space
+ * @compaction_stuck: RAFT_SNAPSHOT_STUCK
  * @applied_serial: the result of raft_applied_serial(), for RAFT_WAIT_SERIAL
  * @timer_late_max: longest delay in handling a deadline, in ns
  * @timers_late: deadlines that were handled too late
@@ -89,6 +90,7 @@ struct raft_published {
 	struct raft_keys_view keys;
 	struct raft_stray stray;
 	bool full;
+	bool compaction_stuck;
 	u64 applied_serial;
 	u64 timer_late_max;
 	u64 timers_late;

@@ -43,6 +43,9 @@ struct raft_service_log {
  * @failed: @work has failed, and is waiting to retry
  * @pin: the data that is kept for followers; the owner sets it, READ_ONCE()
  * @cut_due: index of a compaction that @pin has postponed, or 0; READ_ONCE()
+ * @awaited_first: [owner] the log's first index while entries wait for a compaction, else 0
+ * @awaited_since: [owner] when @awaited_first last changed, in jiffies
+ * @stuck: [owner] that compaction has taken too long, see space.c
  * @service: see service_log.c
  */
 struct raft_snapshot_policy {
@@ -54,6 +57,9 @@ struct raft_snapshot_policy {
 	bool failed;
 	struct raft_pin pin;
 	u64 cut_due;
+	u64 awaited_first;
+	u64 awaited_since;
+	bool stuck;
 	struct raft_service_log service;
 };
 

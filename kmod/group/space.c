@@ -18,6 +18,8 @@
 
 /* Time allowed for a state machine to prepare its snapshot, which the kernel cannot observe. */
 #define SAVE_TIME	(30 * HZ)
+/* Time allowed for the kernel's own compaction to free some space that entries are waiting for. */
+#define CUT_SECONDS	30
 
 /* Would the kernel drop all entries for this command, and still have no room for it? */
 static bool cuts_in_vain(struct raft_group_priv *p, u32 len, u64 need)
@@ -82,14 +84,44 @@ static bool snapshot_is_under_way(const struct raft_group_priv *p)
 {
 	struct raft_snapshots *s = p->g->snapshots;
 
-	if (!s || raft_snapshots_no_space(s))
+	if (!s || raft_snapshots_no_space(s) || p->policy.stuck)
 		return false;
 	return READ_ONCE(s->taking) || (s->wanted && READ_ONCE(p->g->machine.files) &&
 					time_before64(get_jiffies_64(), p->full.since + SAVE_TIME));
 }
 
+/* Do entries depend on the kernel's own compaction?  It can drop only applied entries. */
+static bool awaits_cut(const struct raft_group_priv *p)
+{
+	if (p->policy.need && raft_snapshot_policy_can_cut(p))
+		return p->st.first <= p->st.applied;
+	return p->full.told && READ_ONCE(p->policy.service.requested);
+}
+
+/* The snapshot files can be on another disk than the log, which may hang alone. */
+static void watch_cut(struct raft_group_priv *p)
+{
+	struct raft_snapshot_policy *policy = &p->policy;
+	u64 first = awaits_cut(p) ? p->st.first : 0;
+
+	if (first != policy->awaited_first) {
+		policy->awaited_first = first;
+		policy->awaited_since = get_jiffies_64();
+		policy->stuck = false;
+	}
+	if (!first || policy->stuck ||
+	    time_before64(get_jiffies_64(), policy->awaited_since + CUT_SECONDS * HZ))
+		return;
+	policy->stuck = true;
+	raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+				"%s: the compaction on node %u has freed nothing for %d s, so the node gives way as leader: check the disk of its snapshot files\n",
+				name_of(p), id_of(p), CUT_SECONDS);
+}
+
 static u8 space_flags(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
+	if (p->policy.stuck && !p->full.told)
+		return RAFT_SPACE_SHORT | RAFT_SPACE_STUCK;
 	if (wal->command_room >= min_t(u64, wal->size / 8, 2 * RAFT_COMMAND_MAX))
 		return RAFT_SPACE_AMPLE;
 	if (!p->full.refused)
@@ -108,6 +140,7 @@ void raft_space_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 		p->full.since = get_jiffies_64();
 		tell_full(p);
 	}
+	watch_cut(p);
 	p->space = space_flags(p, wal);
 	if (!READ_ONCE(p->g->machine.known) && !raft_snapshot_policy_cuts(p))
 		p->space |= RAFT_SPACE_PLAIN;

@@ -13,6 +13,17 @@ sectors() {
 	mount "$disk" "$RAFT_DIR"
 }
 
+# snapshot_disk: folders for "Snapshots=/mnt/t%n/snap". That of node 1 can be frozen.
+snapshot_disk() {
+	local i
+	mkdir -p /mnt/t{1,2,3}
+	truncate -s 8M "$TMP/snapshots"
+	mkfs.ext4 -q -O ^has_journal "$TMP/snapshots"
+	mount -o loop "$TMP/snapshots" /mnt/t1
+	for i in 2 3; do mount -t tmpfs tmpfs /mnt/t$i; done
+	trap 'fsfreeze -u /mnt/t1 2>/dev/null || :' EXIT
+}
+
 commands_of() { yes "$(printf "%0$1d" 0)"; }
 
 # fill_up I: node I proposes until not even a small command fits.

@@ -1390,6 +1390,7 @@ struct raft_ioc_status {
 /* The leader has dropped commands that the state machine needs, so its snapshot was refused. */
 #define RAFT_SNAPSHOT_REFUSED	0x20
 #define RAFT_SNAPSHOT_NO_SPACE	0x40	/* the last snapshot failed on a full file system */
+#define RAFT_SNAPSHOT_STUCK	0x80	/* entries have waited 30 s for the kernel's compaction */
 
 #define RAFT_IOC_TYPE		0xBB
 #define RAFT_IOC_FEATURES	_IOWR(RAFT_IOC_TYPE, 0x00, struct raft_ioc_features)

@@ -78,6 +78,13 @@ static enum ctl_severity commands_refused(const struct raft_ioc_status *st)
 	return st->member_flags & RAFT_MEMBER_WITNESS ? CTL_FAULT : CTL_OUTAGE;
 }
 
+static void compaction_stuck(const struct ctl_watch *w, struct ctl_health *h)
+{
+	h->severity = commands_refused(&w->snap.st);
+	if (w->snap.st.snapshot_flags & RAFT_SNAPSHOT_STUCK)
+		trouble(h, "STUCK", "its compaction hangs: check the disk of its snapshot files");
+}
+
 static void log_full(const struct ctl_watch *w, struct ctl_health *h)
 {
 	h->severity = commands_refused(&w->snap.st);
@@ -187,8 +194,8 @@ static void quorum_full(const struct ctl_watch *w, struct ctl_health *h)
 
 /* The first verdict is the node's state in the table of top. */
 static const rule_fn rules[] = {
-	failed, no_member, alarmed, own_disk_full, log_full, own_disk_bad, disk_slow, mute,
-	lacks_data, no_leader, log_moved, quorum_full,
+	failed, no_member, alarmed, own_disk_full, compaction_stuck, log_full, own_disk_bad,
+	disk_slow, mute, lacks_data, no_leader, log_moved, quorum_full,
 };
 
 #define N_RULES	(sizeof(rules) / sizeof(rules[0]))

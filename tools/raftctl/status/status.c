@@ -146,6 +146,8 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 	const struct raft_ioc_status *st = &snap->st;
 	unsigned int i;
 
+	if (st->snapshot_flags & RAFT_SNAPSHOT_STUCK)
+		fputs("  STUCK    the compaction: check the disk of the snapshot files\n", out);
 	if (st->state & RAFT_STATUS_FULL)
 		fprintf(out, "  FULL     the log of node %u, this one: %s\n",
 			st->node_id, ctl_full_remedy(snap, NULL));
