@@ -17,6 +17,7 @@ from workloads.log import Log
 
 FAILOVER = 13       # seconds: a frozen keeper's report, an election, and the longest wait
 RETRIES = 75        # seconds more if starts can fail: the longest restart delay, and a try of each
+STOP_WAIT = 90      # seconds more while a program hangs, because the next node waits for it
 BACKOFF = 300       # seconds, until the retries of restarted keepers are minutes apart
 CHECK_FAILS = 8     # seconds: three checks that time out, and a margin
 SERVER = ("10.88.0.100", 7777)      # see server.c
@@ -241,7 +242,8 @@ class Floating(Log):
         return self.answers() or not any(map(self.is_running, self.d.servers())) or self.answers()
 
     def patience(self):
-        return FAILOVER + RETRIES * (self.has_program or self.hook != "works")
+        retries = RETRIES * (self.has_program or self.hook != "works")
+        return FAILOVER + retries + STOP_WAIT * bool(self.hung)
 
     def check(self):
         for m in self.d.servers()[-1:]:

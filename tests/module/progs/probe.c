@@ -483,6 +483,14 @@ static int do_poll_out(char **argv)
 	return 0;
 }
 
+/* unfit GROUP: reports the lowest rank until it is killed */
+static int do_unfit(char **argv)
+{
+	CHECK(!raft_ioc_fit(attach(argv[0], O_RDWR), 0, 0));
+	fputs("ready\n", stderr);
+	return pause();
+}
+
 /* writable GROUP: there is room now */
 static int do_writable(char **argv)
 {
@@ -734,6 +742,7 @@ static const struct {
 	{ "torn-batches", 2, do_torn_batches },
 	{ "write-signals", 2, do_write_signals },
 	{ "poll-out", 2, do_poll_out },
+	{ "unfit", 1, do_unfit },
 	{ "writable", 1, do_writable },
 	{ "overtaken", 1, do_overtaken },
 	{ "looks-back", 1, do_looks_back },

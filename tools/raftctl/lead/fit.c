@@ -183,7 +183,7 @@ void lead_fit_update(struct lead *l)
 /*
  * Report the fitness while the service stops.  The leader keeps its rank, however long that takes:
  * after a hand-over, a shared disk could be mounted twice.  In a later term the node ranks lowest,
- * because it could not start the service.
+ * because it could not start the service.  That rank also makes the next holder wait.
  */
 void lead_fit_stopping(struct lead *l)
 {

@@ -81,6 +81,7 @@ struct lead_hooks {
 };
 
 #define LEAD_PART_COMMAND	0x1
+#define LEAD_PART_FENCE		0x10
 
 /**
  * struct lead_traits - the settings that should be equal on all nodes, see traits.c
@@ -178,6 +179,9 @@ struct lead_record {
  * @boot: the boot of its machine
  * @wait_ms: how long another node must wait after it
  * @gate_ms: the shorter wait if the service is only an address behind a gate, else 0
+ * @claim_parts: lead_traits.parts of the keeper that made the claim
+ * @stopping_node: the node that was last seen to be still stopping after the claim, or 0
+ * @stopping_at: when that was, ns of CLOCK_MONOTONIC
  * @superseded_at: when a later leader was first seen, ns of CLOCK_MONOTONIC; 0 if none was
  * @released: the service has stopped since
  * @given_up: its stop began in the term of the claim, so no hand-over was the cause
@@ -199,6 +203,9 @@ struct lead_log {
 	char boot[40];
 	uint32_t wait_ms;
 	uint32_t gate_ms;
+	uint32_t claim_parts;
+	uint32_t stopping_node;
+	uint64_t stopping_at;
 	uint64_t superseded_at;
 	bool released;
 	bool given_up;
@@ -408,6 +415,11 @@ int lead_validate_group(const struct lead *l);
 
 /* turn.c */
 int lead_turn_step(struct lead *l, struct lead_turn *t);
+
+/* predecessor.c */
+uint32_t lead_predecessor_stopping(const struct lead *l);
+void lead_predecessor_observe(struct lead *l);
+uint32_t lead_predecessor_awaited(const struct lead *l, const struct lead_turn *t);
 
 /* service.c */
 void lead_service_start(struct lead *l, uint64_t token);

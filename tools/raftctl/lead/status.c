@@ -43,6 +43,7 @@ static void recall_claim(struct lead *l)
 	log->node = log->report.node;
 	log->term = log->report.term;
 	log->released = false;
+	log->claim_parts = log->traits.parts;
 	if (!log->present) {
 		log->present = log->claim;
 		log->present_term = log->term;
@@ -93,6 +94,16 @@ static const char *doubt_report(const struct lead *l)
 	return NULL;
 }
 
+static struct verdict awaits_stop(uint32_t node)
+{
+	static char reason[LEAD_TEXT_MAX];
+
+	sprintf(reason,
+		"the leader waits until it may start: the program is still stopping on node %u",
+		node);
+	return (struct verdict) { "starting", reason };
+}
+
 static struct verdict judge_service(struct lead *l)
 {
 	static const struct verdict by_holder[] = {
@@ -130,6 +141,8 @@ static struct verdict judge_service(struct lead *l)
 		};
 	if (!leads && doubt_report(l))
 		return (struct verdict) { "unknown", doubt_report(l) };
+	if (lead_predecessor_stopping(l))
+		return awaits_stop(lead_predecessor_stopping(l));
 	return by_holder[lead_log_holder(l)];
 }
 

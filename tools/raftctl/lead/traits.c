@@ -20,7 +20,8 @@ struct lead_traits lead_traits_of(const struct lead *l)
 	struct lead_traits traits = {
 		.stop_ms = l->node.stop_ms,
 		.parts = (l->command ? LEAD_PART_COMMAND : 0) | !!l->check.command << 1 |
-			 !!l->hooks.up << 2 | !!l->hooks.down << 3 | l->fence << 4,
+			 !!l->hooks.up << 2 | !!l->hooks.down << 3 |
+			 (l->fence ? LEAD_PART_FENCE : 0),
 	};
 	char addr[INET6_ADDRSTRLEN], text[sizeof(addr) + 8];
 	const struct lead_address *a;

@@ -11,6 +11,9 @@
 #define PATIENCE_MS	3000
 #define PATIENCE_MS_MAX	300000
 
+/* The longest wait for a program that is reported as stopping; the default of systemctl stop. */
+#define STOP_WAIT_S	90
+
 /* After a compaction only the leader's fitness shows its keeper, unless a state machine reports. */
 static bool leader_has_keeper(const struct lead *l)
 {
@@ -103,12 +106,38 @@ static bool awaits_transfer(const struct lead *l, const struct lead_turn *t)
 	return false;
 }
 
+/* Return 0 if the service of the last claim counts as stopped, else the ms to wait. */
+static uint32_t stop_delay(struct lead *l, const struct lead_turn *t)
+{
+	uint64_t spent = (raft_clock_ns() - l->log.superseded_at) / RAFT_NS_PER_MS;
+	uint32_t wait = lead_log_wait(l), stopping;
+
+	if (spent < wait) {
+		if (l->log.claim)
+			lead_state(l,
+				   "leads, and waits %u ms: the service may still run on node %u",
+				   wait, l->log.node);
+		else
+			lead_state(l, "leads, and waits %u ms: the service may still run elsewhere",
+				   wait);
+		return MIN(wait - spent, (uint64_t)lead_tick(&l->node));
+	}
+	stopping = lead_predecessor_awaited(l, t);
+	if (!stopping)
+		return 0;
+	if (spent >= STOP_WAIT_S * 1000) {
+		lead_tell("two may run: the program on node %u has not stopped in %d s",
+			  stopping, STOP_WAIT_S);
+		return 0;
+	}
+	lead_state(l, "leads, and waits up to %d s: the program is still stopping on node %u",
+		   STOP_WAIT_S, stopping);
+	return lead_tick(&l->node);
+}
+
 /* On a leader with a lease: return 0 if it may claim the service, else the ms to wait. */
 static uint32_t claim_delay(struct lead *l, struct lead_turn *t)
 {
-	uint64_t spent;
-	uint32_t wait;
-
 	if (l->obstacle) {
 		lead_state(l, "leads, but cannot start the service");
 		return lead_tick(&l->node);
@@ -131,16 +160,7 @@ static uint32_t claim_delay(struct lead *l, struct lead_turn *t)
 	/* The log can have a claim that is newer than the status. */
 	if (!l->log.superseded_at)
 		return lead_tick(&l->node);
-	wait = lead_log_wait(l);
-	spent = (raft_clock_ns() - l->log.superseded_at) / RAFT_NS_PER_MS;
-	if (spent >= wait)
-		return 0;
-	if (l->log.claim)
-		lead_state(l, "leads, and waits %u ms: the service may still run on node %u",
-			   wait, l->log.node);
-	else
-		lead_state(l, "leads, and waits %u ms: the service may still run elsewhere", wait);
-	return MIN(wait - spent, (uint64_t)lead_tick(&l->node));
+	return stop_delay(l, t);
 }
 
 /* Claim and start the service, or else wait.  A release in the log cuts the wait short. */
@@ -198,6 +218,7 @@ int lead_turn_step(struct lead *l, struct lead_turn *t)
 	read_error = lead_log_read(l);
 	l->obstacle = find_obstacle(l, read_error);
 	lead_log_note_leader(l);
+	lead_predecessor_observe(l);
 	lead_fit_update(l);
 	changed = lead_traits_compare(l);
 	changed |= lead_conflict_note(l, lead_log_current(l));

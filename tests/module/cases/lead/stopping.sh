@@ -35,6 +35,7 @@ keeps_the_lead() {
 }
 
 t_stuck_program() {
+	local i
 	stuck_program
 	touch "$TMP/hung.1"
 	keeps_the_lead 1 10
@@ -43,12 +44,74 @@ t_stuck_program() {
 	alert_fires 2 RaftServiceDown group=g
 	ctl 1 transfer g 2
 	keeps_the_lead 2 7
-	reports 1 running
-	is "$(holder) $(n_starts) $(metric 1 raft_service_fit)" "2 2 0" "the holder, the starts and node 1's fitness"
+	for i in 1 2 3; do refused 1 'still stopping on node 1' ctl $i lead g --status; done
+	ctl 2 transfer g 3
+	keeps_the_lead 3 2
+	is "$(n_starts) $(metric 1 raft_service_fit)" "1 0" "the starts and node 1's fitness"
 	dmsetup resume db
 	keeper_says 1 'the service has stopped'
+	reports 1 running
+	! grep 'has not stopped in' "$TMP"/keeper.* || fail "the release does not end the wait"
 }
-t "a program that cannot be killed is not running, stays, and never draws the service back" t_stuck_program 4
+t "a program that cannot be killed is not running, stays, and is awaited after a transfer" t_stuck_program 4
+
+t_stuck_way_out() {
+	stuck_program
+	ctl 1 transfer g 2
+	keeps_the_lead 2 88
+	is "$(n_starts)" 1 "the starts during the wait"
+	keeper_says 2 'two may run: the program on node 1 has not stopped in 90 s'
+	reports 1 running
+	keeps_the_lead 2 7
+	is "$(holder) $(n_starts)" "2 2" "the holder and the starts"
+}
+t "a transfer moves a stuck service after 90 s with a warning, and no priority draws it back" t_stuck_way_out 4
+
+t_stuck_then_cut_off() {
+	stuck_program
+	ctl 1 transfer g 2
+	keeper_says 2 'still stopping on node 1'
+	pull 1
+	sleep 1
+	is "$(n_starts)" 2 "the starts"
+}
+t "a stopping node that falls silent, as after a reset, is not awaited" t_stuck_then_cut_off 4
+
+t_stuck_claim_compacted() {
+	stuck_program
+	kill "${keeper[2]}"
+	ctl 2 propose other
+	snap 2 --empty
+	hold 2 --stop 1s -- sleep 1d
+	sleep 1
+	ctl 1 transfer g 2
+	keeper_says 2 'may still run elsewhere'
+	keeper_says 2 'still stopping on node 1'
+	is "$(n_starts)" 1 "the starts"
+	dmsetup resume db
+	reports 2 running
+}
+t "a keeper that never saw the claim also waits for the stop" t_stuck_claim_compacted 4
+
+# Node 1 has no keeper. It makes claims by hand, and is unfit with the lowest rank.
+t_unawaited_claims() {
+	local parts
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3
+	for parts in 0 11 1; do
+		until_true ctl 1 transfer g 1
+		ctl 1 propose "lead claim node=1 term=$(raft_get g 1 term) boot=x wait=1 fit=1 set=0,1000,$parts"
+		[ $parts != 0 ] || start_ready 1 "$RAFT_TOOLS/module-probe" unfit g
+		: >"$TMP/keeper.2"
+		hold 2 --stop 1s -- sleep 1d
+		sleep 5
+		is "$(n_starts)" $((parts != 1)) "the starts after a claim with the parts 0x$parts"
+		kill "${keeper[2]}"
+		sleep 1
+	done
+}
+t "only an unfenced program is awaited, not an address or a fenced program" t_unawaited_claims 4
 
 t_stuck_more_faults() {
 	stuck_program
