@@ -50,6 +50,7 @@ static struct lead_facts facts_of(const struct lead *l)
 		.serves = serves,
 		.claimed = leads && l->record.term == st->term,
 		.no_link = l->no_link,
+		.cut_off = l->contact.cut_off,
 		.sick = !l->command && lead_check_failed(l),
 		.failing = serves && is_failing(l),
 		.starting = serves && !l->record.report.up,

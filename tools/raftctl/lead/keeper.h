@@ -233,6 +233,22 @@ struct lead_turn {
 	uint32_t patience_ms;
 };
 
+/**
+ * struct lead_contact - this node's contact with the group, see contact.c
+ * @transferring: a transfer was under way when the holder last had its lease, or since
+ * @lease_expired: the holder's lease ran out without a transfer, and no leader was heard since
+ * @cut_off: this standby is cut off, or was until the last look
+ * @leaderless_since: since when it has known no leader, or 0
+ * @leader_term: the term of the last leader that it knew
+ */
+struct lead_contact {
+	bool transferring;
+	bool lease_expired;
+	bool cut_off;
+	uint64_t leaderless_since;
+	uint64_t leader_term;
+};
+
 /* The states of the keeper's loop.  The last three stop the service. */
 enum lead_phase {
 	LEAD_PHASE_STANDBY,	/* this node has no claim */
@@ -285,6 +301,7 @@ struct lead_run {
  * @hooks: the commands that run when the service comes and goes
  * @record: starts and failures
  * @preempt_ms: for how long links and check must have been good until a standby is fit
+ * @contact: whether this node was cut off
  * @history: the input of the rank that is not a present fact
  * @probe: the search for other holders
  * @reported: the last report that the kernel has accepted
@@ -319,6 +336,7 @@ struct lead {
 	struct lead_hooks hooks;
 	struct lead_record record;
 	uint32_t preempt_ms;
+	struct lead_contact contact;
 	struct lead_history history;
 	struct lead_probe probe;
 	struct lead_report reported;
@@ -450,6 +468,10 @@ void lead_fit_update(struct lead *l);
 void lead_fit_stopping(struct lead *l);
 void lead_fit_stopped(struct lead *l, enum lead_ending ending);
 bool lead_fit_may_start(const struct lead *l);
+
+/* contact.c */
+void lead_contact_observe_lease(struct lead *l);
+void lead_contact_observe_leader(struct lead *l);
 
 /* record.c */
 bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *record);

@@ -219,7 +219,7 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 {
 	observe_run(h, f);
 	observe_own_service(h, f);
-	if (f->no_link || f->sick)
+	if (f->no_link || f->cut_off || f->sick)
 		h->good_since = f->now;
 	if (is_busy_elsewhere(f))
 		h->idle_since = f->now;

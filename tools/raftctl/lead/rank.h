@@ -72,6 +72,7 @@ enum lead_ending {
  * @serves: the service is on this node
  * @claimed: this node leads, and has started the service in this term
  * @no_link: a link that the service needs is down
+ * @cut_off: this standby cannot reach the group
  * @sick: the check of a service without a program fails
  * @failing: a hook, an address or the program of the service on this node fails
  * @starting: the service on this node waits for --post-up or for its first check
@@ -93,6 +94,7 @@ struct lead_facts {
 	bool serves;
 	bool claimed;
 	bool no_link;
+	bool cut_off;
 	bool sick;
 	bool failing;
 	bool starting;
@@ -122,7 +124,7 @@ struct lead_facts {
  * @serves_since: since when the service has been on this node
  * @no_link: as in the previous facts
  * @sick: likewise
- * @good_since: since when the links and the check have been good
+ * @good_since: since when the links, the contact with the group and the check have been good
  * @running_since: since when the service has been running, on any node
  * @idle_since: since when no other node has been starting or running it
  * @unfit_since: since when the service has been on another node that is unfit

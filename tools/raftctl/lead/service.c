@@ -112,6 +112,8 @@ static void lease_watch(struct lead *l)
 {
 	bool lost = lease_lost(l);
 
+	if (!lead_is_stopping(l))
+		lead_contact_observe_lease(l);
 	if (l->run.code || (lead_is_stopping(l) && !l->service.pid)) {
 		lead_address_watch(l, false);
 	} else if (lost) {
@@ -206,7 +208,9 @@ static enum lead_ending service_ending(const struct lead *l, int code)
 		return code || l->check.command ? LEAD_FAILED : orderly;
 	if (l->no_link || (!l->command && lead_check_failed(l)))
 		return LEAD_LEFT_UNFIT;
-	return lead_address_faulty(l) || lead_check_failed(l) ? LEAD_FAILED : orderly;
+	if (lead_address_faulty(l) || lead_check_failed(l))
+		return LEAD_FAILED;
+	return l->contact.lease_expired ? LEAD_LEFT_UNFIT : orderly;
 }
 
 static int service_end(struct lead *l)
@@ -220,6 +224,9 @@ static int service_end(struct lead *l)
 	l->run.phase = LEAD_PHASE_STANDBY;
 	lead_fit_stopped(l, service_ending(l, code));
 	lead_state(l, "the service has stopped");
+	/* The release blocks in a partition, which must not end with this node still fit. */
+	if (l->contact.lease_expired)
+		lead_fit_update(l);
 	lead_log_release(l);
 	/* A guard that has stalled in mid-kill would hit the service of the next claim. */
 	lead_process_unguard(l);
@@ -256,7 +263,11 @@ void lead_service_start(struct lead *l, uint64_t token)
 static void service_sleep(struct lead *l, int ms)
 {
 	bool watches = l->run.phase == LEAD_PHASE_SERVING || l->run.phase == LEAD_PHASE_EXITING;
+	uint64_t lease_ns = l->node.snap.st.lease_left_ns;
 
+	/* In a later term, an expired lease could not be told from a transfer. */
+	if (lease_ns)
+		ms = MIN((uint64_t)ms, lease_ns / RAFT_NS_PER_MS + 1);
 	lead_process_reap(l);
 	if (!l->command || l->service.pid || !watches)
 		lead_sleep(&l->node, ms);

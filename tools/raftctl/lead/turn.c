@@ -219,6 +219,7 @@ int lead_turn_step(struct lead *l, struct lead_turn *t)
 	l->obstacle = find_obstacle(l, read_error);
 	lead_log_note_leader(l);
 	lead_predecessor_observe(l);
+	lead_contact_observe_leader(l);
 	lead_fit_update(l);
 	changed = lead_traits_compare(l);
 	changed |= lead_conflict_note(l, lead_log_current(l));
