@@ -48,7 +48,7 @@ static bool start_check(struct lead *l)
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	dup2(null, STDIN_FILENO);
 	dup2(null, STDOUT_FILENO);
-	execl("/bin/sh", "sh", "-c", c->command, NULL);
+	lead_process_exec_shell(c->command);
 	_exit(LEAD_NOT_FOUND);
 }
 

@@ -89,6 +89,7 @@ int lead_enable(struct lead *l, const struct lead_options *opt)
 	l->record.traits = lead_traits_of(l);
 	code = lead_validate_group(l) ?: lead_saved_format(l, opt, &text);
 	if (!code) {
+		lead_pgrep_warn_unit(l);
 		lead_conflict_warn(l);
 		lead_saved_read(lead_saved_path(l->node.name), &saved);
 		lead_saved_read(lead_running_path(l->node.name), &running);

@@ -36,7 +36,7 @@ static void exec_hook(struct lead *l, const char *command)
 	lead_process_set_token(l);
 	/* Join first: if the lease ends after this look, the kill cannot miss this process. */
 	if (!lead_cgroup_join_hook(&l->node) && lead_look(&l->node) && lead_leased(&l->node))
-		execl("/bin/sh", "sh", "-c", command, NULL);
+		lead_process_exec_shell(command);
 	_exit(LEAD_NOT_FOUND);
 }
 

@@ -431,6 +431,10 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt);
 int lead_validate_paths(const struct lead *l);
 int lead_validate_group(const struct lead *l);
 
+/* pgrep.c */
+void lead_pgrep_warn_running(const struct lead *l);
+void lead_pgrep_warn_unit(const struct lead *l);
+
 /* turn.c */
 int lead_turn_step(struct lead *l, struct lead_turn *t);
 
@@ -500,6 +504,7 @@ void lead_process_forward_signals(const struct lead *l);
 pid_t lead_process_fork(struct lead *l, const char *name);
 void lead_process_tell_failure(const char *name, int status);
 void lead_process_set_token(const struct lead *l);
+void lead_process_exec_shell(const char *command);
 void lead_process_reap(struct lead *l);
 int lead_process_guard(struct lead *l);
 void lead_process_unguard(struct lead *l);

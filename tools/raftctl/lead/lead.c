@@ -101,6 +101,7 @@ static int keeper_run(struct lead *l, const struct lead_options *opt)
 
 	if (code)
 		return code;
+	lead_pgrep_warn_running(l);
 	lead_saved_note_running(l->node.name, opt->text);
 	strcpy(l->state, "starting");
 	lead_notify(l);

@@ -122,6 +122,16 @@ void lead_process_set_token(const struct lead *l)
 	setenv("RAFT_TOKEN", text, 1);
 }
 
+/*
+ * In a child: run @command in a shell.  Returns only on failure.  The text travels in the
+ * environment, because "pgrep -f" or "pkill -f" would find its pattern in the shell's arguments.
+ */
+void lead_process_exec_shell(const char *command)
+{
+	if (!setenv("_RK", command, 1))
+		execl("/bin/sh", "sh", "-c", "eval \"unset _RK; $_RK\"", NULL);
+}
+
 /* Collect the status of all children that have exited, including adopted ones. */
 void lead_process_reap(struct lead *l)
 {
