@@ -112,6 +112,16 @@ static bool has_key(const struct raft_ioc_status *st)
 	return st->n_keys;
 }
 
+static bool has_witness(const struct ctl_snapshot *snap)
+{
+	uint32_t i;
+
+	for (i = 0; i < snap->st.n_peers; i++)
+		if (snap->peers[i].flags & RAFT_MEMBER_WITNESS)
+			return true;
+	return false;
+}
+
 /* Return: CTL_OK, or the exit code of a failure that has been explained. */
 int lead_validate_group(const struct lead *l)
 {
@@ -126,6 +136,9 @@ int lead_validate_group(const struct lead *l)
 		ctl_warn("%s: node %u is a witness, which never leads", l->node.name, st->node_id);
 		return CTL_FAILED;
 	}
+	if (most.voters == 3 && has_witness(&l->node.snap))
+		ctl_warn("%s: a witness cannot bring a lagging server up to date, so one failure may stop the service: prefer an ordinary third node",
+			 l->node.name);
 	if (st->start_flags & RAFT_START_NO_CHECK_QUORUM) {
 		ctl_warn("%s: CheckQuorum is off: a leader cannot know that it is the only one",
 			 l->node.name);

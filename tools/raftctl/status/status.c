@@ -211,6 +211,28 @@ static void members_print(FILE *out, const struct ctl_snapshot *snap)
 			st->transferring);
 }
 
+/* A witness votes for no node that lags behind it, and has no commands to send to that node. */
+static void witness_print(FILE *out, const struct ctl_snapshot *snap)
+{
+	uint32_t witnesses = 0, absent = 0;
+	const struct raft_ioc_peer *p;
+	struct ctl_majority m;
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (p->flags & RAFT_MEMBER_LEARNER)
+			continue;
+		if (p->flags & RAFT_MEMBER_WITNESS)
+			witnesses += ctl_heard(snap, p);
+		else if (!ctl_heard(snap, p))
+			absent = p->id;
+	}
+	ctl_majority(snap, &m);
+	if (!snap->st.leader && absent && m.heard >= m.needed && m.heard - witnesses < m.needed)
+		fprintf(out,
+			"  WAITING  a witness elects no node that lags behind it: if this lasts, start node %u\n",
+			absent);
+}
+
 static void voters_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	char text[CTL_VOTERS_LEN];
@@ -219,6 +241,7 @@ static void voters_print(FILE *out, const struct ctl_snapshot *snap)
 		fprintf(out, "  voters   %s\n", text);
 	if (ctl_failed_voters(snap, text, sizeof(text)))
 		fprintf(out, "           %s\n", text);
+	witness_print(out, snap);
 }
 
 static void reads_print(FILE *out, const struct raft_ioc_status *st)
