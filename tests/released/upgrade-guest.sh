@@ -893,6 +893,92 @@ t_reserve() {
 }
 t "a full mixed group changes leaders, readmits, removes, reads, backs up and resizes" t_reserve
 
+t_full_leader() {
+	installed 1 released
+	installed 2 today
+	raft_conf g 2 -s 1M
+	raft_up g 1
+	sed -i 's/^LogSize.*/LogSize = 2M/' "$RAFT_DIR/g.conf"
+	raft_up g 2
+	until_true ctl 1 transfer g 1
+	fill_up 1
+	sleep 12
+	refused 1 'log is full' ctl 2 propose command
+	ctl 2 propose 'lead release line=1'
+	ctl 2 transfer g 2
+	ctl 1 propose 'lead release line=2'
+}
+t "a follower refuses commands under a full released leader, and service records pass both ways" t_full_leader 2
+
+leads() { [ "$(raft_get g "$1" role)" = leader ]; }
+
+t_gives_way() {
+	snapshot_disk
+	settings=(RetainEntries=5 "Snapshots=/mnt/t%n/snap")
+	RAFT_ET=500ms start today released released
+	ctl 1 set g Priority=5
+	lead 1
+	fsfreeze -f /mnt/t1
+	seq -f %030000g 60 | propose g 2 -q --batch 1 --timeout 60s
+	is "$(raft_get g 1 role)" follower "the role while the compaction hangs"
+	fsfreeze -u /mnt/t1
+	until_true leads 1 || fail "the preferred node does not return"
+}
+t "a leader whose compaction hangs gives way to released nodes" t_gives_way
+
+serves() { [[ $(ctl "$1" lead g --status) == "node $1,"* ]]; }
+
+# Node 1 is released, node 2 is today's, and node 3 has today's keeper on the released module.
+t_awaits_stop() {
+	local i
+	snapshot_disk
+	RAFT_ET=500ms start released today released
+	programs 3 today
+	lead 1
+	fsfreeze -f /mnt/t1
+	ctl 1 lead g --stop 1s -- touch /mnt/t1/hangs &
+	for i in 2 3; do ctl $i lead g --stop 1s -- sleep 1d & done
+	sleep 4
+	until_true serves 1
+	for i in 2 3; do
+		lead $i
+		sleep 6
+		refused 1 'still stopping on node 1' ctl $i lead g --status
+	done
+	fsfreeze -u /mnt/t1
+	sleep 1
+	serves 3 || fail "the release does not end the wait"
+}
+t "today's keeper waits for a released keeper's slow stop, on either module" t_awaits_stop
+
+# Only the keeper of node 1 and the module of node 3 are today's.
+t_earns_return() {
+	local i server
+	RAFT_ET=500ms start released released today
+	programs 1 today
+	programs 3 released
+	# A keeper whose log has lost the last claim would wait longer.
+	for i in 1 2 3; do ctl $i set g SnapshotAt=100; done
+	ctl 1 set g Priority=5
+	(exec -a 'server -f web.cfg' sleep 1d) &
+	server=$!
+	ctl 1 lead g --enable --stop 2s --post-up true --check 'pgrep -f web.cfg'
+	ctl 1 lead g --saved &
+	for i in 2 3; do ctl $i lead g --stop 2s --post-up true & done
+	sleep 6
+	until_true serves 1
+	ip -n labbr link set v1 nomaster
+	sleep 3
+	ip -n labbr link set v1 master br0
+	sleep 6
+	serves 2 || serves 3 || fail "node 1 does not pause after a partition"
+	until_true serves 1 || fail "node 1 does not return"
+	kill $server
+	sleep 6
+	serves 2 || serves 3 || fail "the check finds its own shell"
+}
+t "beside released keepers, today's pauses after a partition, and hands over when pgrep fails" t_earns_return
+
 t_retains_more() {
 	local limit i
 	mixed_group -s 2M

@@ -33,6 +33,8 @@ applies() {
 	t_etcd_old_jump | t_etcd_new_jump | t_etcd_import) [[ $2 == @(094d15e|6c57f27) ]] ;;
 	t_retains_more) [ "$2" = 556d589b ] ;;
 	t_reserve) [[ $2 != @(24b59c5|094d15e|6c57f27|18b4598d) ]] ;;
+	t_full_leader | t_gives_way | t_awaits_stop | t_earns_return)
+		[[ $2 != @(24b59c5|094d15e|6c57f27|18b4598d|556d589b) ]] ;;
 	t_renumber) [[ $2 == @(24b59c5|094d15e|6c57f27) ]] ;;
 	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac
