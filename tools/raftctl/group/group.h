@@ -52,6 +52,7 @@ struct ctl_place {
 #define CTL_PLACE_TEXT	(PATH_MAX + 192)
 
 int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);
+bool ctl_place_read_etc(const char *name, struct ctl_place *place);
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
 void ctl_place_format(const struct ctl_place *place, char text[CTL_PLACE_TEXT]);
 void ctl_place_store(const char *name, const struct ctl_place *place);

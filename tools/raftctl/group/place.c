@@ -91,6 +91,12 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 	return place_read(conf->name, conf->node, place);
 }
 
+/* Read only the copy in /etc/raft, for a caller that must not wait for the disk of the logs. */
+bool ctl_place_read_etc(const char *name, struct ctl_place *place)
+{
+	return place_load(IN_CONF, name, place);
+}
+
 void ctl_place_format(const struct ctl_place *place, char text[CTL_PLACE_TEXT])
 {
 	snprintf(text, CTL_PLACE_TEXT, "%s\ngroup 0x%016jx node %u incarnation %ju\n", place->log,

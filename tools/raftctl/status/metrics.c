@@ -375,7 +375,7 @@ static void left_print(FILE *out, const struct groups *all)
 
 		*strrchr(name, '.') = '\0';
 		if (raft_name_valid(name) && !group_runs(all, name) &&
-		    ctl_discard_is_noted(name, &place))
+		    ctl_place_read_etc(name, &place) && place.left)
 			fprintf(out, "raft_member{group=\"%s\",node=\"%u\"} 0\n", name, place.node);
 	}
 	globfree(&notes);

@@ -67,7 +67,7 @@ t_log_mounts() {
 	dmsetup suspend t1
 	trap 'dmsetup resume t1' EXIT
 	metric_is 0 "on a hung file system"
-	ctl 1 status g
+	STATE_DIRECTORY=$dir on_machine 1 'touch /etc/raft/stopped.place; raftctl status; raftctl metrics' >"$TMP/page"
 	dmsetup resume t1
 	umount -l $dir
 	metric_is 1 "after a lazy unmount"
