@@ -100,6 +100,8 @@ def group_repair(d):
         require(not can_elect(d), 6, "a quorum's disks are intact, but no leader is elected")
         rebuild(d)
     members_repair(d)
+    # While voters were missing, resize may have refused to stop a full node.
+    logs_repair(d)
     require(d.until(d.is_calm), 6, "a member does not catch up after the repair")
 
 
