@@ -293,6 +293,9 @@ class Drill:
         if changed and is_hand_written and " join " in line and m.runs() and not m.holds:
             self.count(STAYS_UP)
             changed = [x for x in changed if x.endswith((".conf", ".key"))]
+        # A repeated up fails because the node runs, but completes the note of that start.
+        if resumes and " up " in line and m.runs():
+            changed = [x for x in changed if not x.endswith(".place")]
         require(not changed, 2, f"{what} failed, but changed {', '.join(changed)}")
         if members and not resumes:
             require(self.until(lambda: self.members() in (members, {}), DETECTION), 2,

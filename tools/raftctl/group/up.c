@@ -154,15 +154,19 @@ static int log_open(const struct raft_conf *conf, const char *path,
 static int running(int fd, const struct raft_conf *conf, const char *log,
 		   const struct ctl_up_options *opt)
 {
+	bool is_wanted = opt->boot || opt->all;
 	struct raft_ioc_status st;
 
-	if ((!opt->boot && !opt->all) || raft_ioc_status(fd, &st, NULL) ||
+	if ((!is_wanted && !opt->named) || raft_ioc_status(fd, &st, NULL) ||
 	    st.group_id != conf->group_id || st.node_id != conf->node)
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
-	ctl_warn("%s: already running", conf->name);
+	/* The command that started the node may have been killed before these steps. */
 	ctl_overrides_load(fd, conf);
 	if (ctl_place_is_in_use(&st, log))
 		ctl_place_write(conf->name, &st, log);
+	if (!is_wanted)
+		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
+	ctl_warn("%s: already running", conf->name);
 	return CTL_OK;
 }
 

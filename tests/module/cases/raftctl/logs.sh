@@ -245,3 +245,14 @@ t_log_new_read() {
 	refused 1 'not a member' ctl 4 read g --timeout 600s
 }
 t "read waits for a member with a new log, but not for a removed or unknown node" t_log_new_read 4
+
+t_log_noted_late() {
+	create --force
+	# This is the state after a kill between the start and its note.
+	rm "$TMP"/node1/*/g.place
+	refused 1 'runs here already' on 1 up g
+	stop 1
+	rm "$TMP"/node1/lib/*
+	refused 1 'is the file system mounted' boot 1
+}
+t "repeating a killed up notes the log, so that a boot misses it" t_log_noted_late 1
