@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check.sh - runs the steps of a tier, one part for each CPU at a time, and counts their results.
+# check.sh - runs the steps of a tier, as many parts at a time as the CPUs allow.
 #
 #   check.sh [--host | --full | --long] [STEP[:PART]...]      all steps of the tier, or the named ones
 #
@@ -58,7 +58,7 @@ read_steps() {
 			! is_named "$step" || steps+=("$step")
 		elif [ "${TIERS[$first]}" -le "${TIERS[$tier]}" ]; then
 			steps+=("$step")
-		elif [[ $tier:$first == @(host:quick|quick:full) && $run == shared ]]; then
+		elif [[ $tier:$first == @(host:quick|quick:full) && $run == @(shared|light) ]]; then
 			left_out+=("$step")
 		fi
 	done < <(grep '^[a-z]' tests/runner/steps.txt)
@@ -117,7 +117,7 @@ indent() { cut -c1-200 | sed 's/^/      /'; }
 # so .ci/run never reuses a result.
 key_of() {
 	local step=${1%%:*}
-	[[ -n $listing && ${kind[$step]} == @(shared|alone) ]] || return 0
+	[[ -n $listing && ${kind[$step]} == @(shared|light|alone) ]] || return 0
 	# shellcheck disable=SC2086
 	{ echo "$environment"; inputs_of "${reads[$step]}" ${1/:/ } <<<"$listing"; } | sha1sum | cut -c1-16
 }
@@ -174,7 +174,7 @@ report() {
 	sed -nE 's/^ok\b.*# *SKIP *(\S+\.scn:[0-9]+: )?/skipped: /p' "$log" | sort | uniq -c | sed 's/^ *//' | indent
 	record "$name" "$p" "$f" "$s" $seconds
 	unset "pid[$name]" "unfinished[$name]"
-	[[ $TIER == long || ${kind[${1%%:*}]} != shared || $seconds -le 600 ]] ||
+	[[ $TIER == long || ${kind[${1%%:*}]} != @(shared|light) || $seconds -le 600 ]] ||
 		notes+="$name took $seconds s. If the cache was warm, divide it in tests/runner/parts.sh."$'\n'
 	[ "$f" != 0 ] || return 0
 	broken[$name]=1
@@ -211,7 +211,7 @@ trap 'kill -- "${pid[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
 # The limits are only for hangs. They allow for an empty cache on a busy machine.
 is_overdue() {
 	local seconds=1800
-	[[ ${kind[${1%%:*}]} == shared && ${#only[@]} = 0 ]] || seconds=7200
+	[[ ${kind[${1%%:*}]} == @(shared|light) && ${#only[@]} = 0 ]] || seconds=7200
 	[ "$TIER" != long ] || seconds=43200
 	[ $((SECONDS - ${began[$1]})) -gt "${limit:-$seconds}" ]
 }
@@ -247,10 +247,18 @@ poll() {
 wait_for_all() { while [ ${#pid[@]} != 0 ]; do poll; done; }
 run_alone() { wait_for_all; start "$1"; wait_for_all; }
 
+has_free_cpu() {
+	local name halves=0
+	for name in "${!pid[@]}"; do
+		if [ "${kind[${name%%:*}]}" = light ]; then halves=$((halves + 1)); else halves=$((halves + 2)); fi
+	done
+	[ $halves -lt $((2 * lanes)) ]
+}
+
 # Starts the first part of the queue that waits for no kernel. Fails if there is none, or no free CPU.
 start_next() {
 	local i part kernel
-	[ ${#pid[@]} -lt "$lanes" ] || return
+	has_free_cpu || return
 	for i in "${!queue[@]}"; do
 		part=${queue[i]}
 		kernel_step "${part%%:*}"
