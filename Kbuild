@@ -22,6 +22,10 @@ endif
 ifneq ($(shell grep -w sk_use_task_frag $(srctree)/include/net/sock.h),)
 ccflags-y += -DRAFT_HAS_SK_USE_TASK_FRAG
 endif
+# From 6.14 on, crc32c() belongs to the CRC library, and bypasses the crypto API.
+ifneq ($(shell grep -F linux/crc32.h $(srctree)/include/linux/crc32c.h),)
+ccflags-y += -DRAFT_HAS_CRC32C_LIBRARY
+endif
 
 obj-m := raft.o
 

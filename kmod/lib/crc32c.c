@@ -2,12 +2,12 @@
 /*
  * crc32c.c - checksums of short buffers, without the overhead of the crypto API.
  *
- * Before Linux 6.14, crc32c() sets up a hash descriptor on every call, which costs more than
- * checksumming a header.  raft_env.h routes the module's calls through this file.
+ * raft_env.h routes the module's calls through this file.  Documentation/internals/review.rst says
+ * why kernels before 6.14 need it.
  */
 #include "raft_env.h"
 
-#ifdef CONFIG_X86_64
+#if defined(CONFIG_X86_64) && !defined(RAFT_HAS_CRC32C_LIBRARY)
 #include <asm/cpufeature.h>
 
 /* From this length on, the kernel's version is faster: it interleaves three streams. */
@@ -61,7 +61,7 @@ static __always_inline u32 crc32c_sse42(u64 crc, const u8 *p, size_t len)
 /* Same result as the kernel's crc32c().  Any context. */
 u32 raft_crc32c(u32 crc, const void *p, size_t len)
 {
-#ifdef CONFIG_X86_64
+#ifdef SHORT_BYTES
 	if (len < SHORT_BYTES && boot_cpu_has(X86_FEATURE_XMM4_2))
 		return crc32c_sse42(crc, p, len);
 #endif
