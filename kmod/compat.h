@@ -136,6 +136,9 @@ static inline struct net *raft_tag_to_net(void *tag)
 #define raft_mnt_is_detached(mnt)	(READ_ONCE((mnt)->mnt_flags) & MNT_UMOUNT)
 #define raft_in_initial_mnt_ns()	(current->nsproxy->mnt_ns == init_task.nsproxy->mnt_ns)
 
+/* x86's AES-GCM without its asynchronous wrapper.  The crypto API reserves it for other ciphers. */
+#define RAFT_INTERNAL_GCM		"__gcm(aes)"
+
 /* The test of udp_poll(), which would also verify the checksum of the first packet. */
 #define raft_udp_is_empty(sk) ({					\
 	struct sock *__sk = (sk);					\

@@ -17,6 +17,7 @@
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
 
+#include "compat.h"
 #include "internal.h"
 #include "raft_cipher.h"
 
@@ -103,7 +104,7 @@ static struct crypto_aead *transform_find(void)
 		set_bit(0, &loaded);
 	}
 	if (IS_ENABLED(CONFIG_X86))
-		tfm = transform_alloc("__gcm(aes)", CRYPTO_ALG_INTERNAL);
+		tfm = transform_alloc(RAFT_INTERNAL_GCM, CRYPTO_ALG_INTERNAL);
 	tfm = tfm ?: transform_alloc("gcm(aes)", 0);
 	if (!tfm || IS_ENABLED(CONFIG_UML) ||
 	    !(crypto_aead_alg(tfm)->base.cra_flags & CRYPTO_ALG_INSTANCE))
