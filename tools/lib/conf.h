@@ -53,7 +53,7 @@ struct raft_conf_peer {
  * @log_size: bytes of the log if it must be made
  * @snapshots: path of the files for snapshots, without ".0" and ".1"; likewise;
  *	"": beside the log
- * @keys: path of the file with the keys, see key.h; likewise; "": there are none
+ * @keys: path of the file with the keys, see raft.conf(5); likewise; "": there are none
  * @keys_line: of Keys
  * @settings: those of settings_table.h, as RAFT_IOC_START takes them; 0 is the default
  * @set: RAFT_SET_*: which of these settings the file has
