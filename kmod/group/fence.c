@@ -45,7 +45,7 @@ u64 raft_lease_end(const struct raft_group *g, u64 term)
 	return raft_votes_alone(g, &g->pub.conf) ? U64_MAX : g->pub.st.lease_until;
 }
 
-/* panic() stops the other processors.  emergency_restart() would leave them running. */
+/* Documentation/internals/review.rst explains the use of panic(). */
 static void __noreturn restart_machine(const struct raft_group *g)
 {
 	if (!panic_timeout)

@@ -2,11 +2,8 @@
 /*
  * salt.c - the part of a nonce that depends on the datagram's content.
  *
- * A virtual machine that is resumed twice repeats its counters, its random numbers and perhaps its
- * clock.  Only the content then tells two datagrams apart, and clients choose the content.  So the
- * salt is a keyed hash.  SipHash over all bytes would cost as much as the cipher, so NH (UMAC's
- * universal hash, here with 64-bit words) compresses them first.  The kernel's own NH is not
- * available to modules in all versions.  No receiver recomputes a salt.
+ * The salt is SipHash of NH (UMAC's universal hash, here with 64-bit words).  No receiver
+ * recomputes it.  Documentation/internals/review.rst has the reasons for this construction.
  */
 #include <linux/string.h>
 
