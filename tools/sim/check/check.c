@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * check.c - rules that must always hold, checked after every event.
+ * check.c - invariants that are checked after every event.
  *
- * Owns the knowledge of an observer who sees the whole cluster: the leader of each term, all votes,
- * and the committed log.  Where it can look itself it does not trust the core's status.  So it
- * follows the logs by the batches that go to disk.
+ * The checker sees the whole cluster: the leader of each term, all votes, and the committed log. It
+ * avoids trusting the core's status, so it rebuilds each log from the batches that go to disk.
  *
  * The chain of an entry is a hash over the log up to that entry.  Equal chains mean equal logs, so
  * a check costs the same for long and short logs.  The hash leaves out the commands, as a witness
@@ -46,15 +45,15 @@ struct position {
 };
 
 struct check {
-	struct map leaders;		/* term: node */
-	struct map votes;		/* (node, life, term): candidate */
-	struct position *at;		/* by index */
+	struct map leaders;		/* term -> leader */
+	struct map votes;		/* (node, wipe count, term) -> candidate */
+	struct position *at;		/* all entries ever seen, by index */
 	u64 cap_at;
-	u64 *chain;			/* committed, by index */
-	u64 *term;			/* term in which each was first seen to be committed */
-	struct chk_log log;		/* committed */
+	u64 *chain;			/* chain hashes of committed entries, by index */
+	u64 *term;			/* term in which each entry was first seen committed */
+	struct chk_log log;		/* the committed log */
 	u64 committed;
-	u64 history;			/* its name */
+	u64 history;			/* history name that all nodes must report */
 	u64 cap;
 };
 
@@ -76,7 +75,7 @@ static void map_grow(struct map *m)
 	free(old.value);
 }
 
-/* The value of a key.  A new key has the value 0. */
+/* Return a pointer to the value of @key. A missing key is inserted with the value 0. */
 static u64 *map_slot(struct map *m, u64 key)
 {
 	u32 i;
@@ -94,9 +93,9 @@ static u64 *map_slot(struct map *m, u64 key)
 }
 
 /**
- * check_new() - an observer that has seen nothing
+ * check_new() - allocate an empty checker
  *
- * Return: the observer.
+ * Return: the checker.
  */
 struct check *check_new(void)
 {
@@ -104,8 +103,8 @@ struct check *check_new(void)
 }
 
 /**
- * check_free() - forget everything
- * @c: observer
+ * check_free() - free a checker
+ * @c: checker
  */
 void check_free(struct check *c)
 {
@@ -143,7 +142,7 @@ u64 check_committed(const struct sim *s)
  * @s: simulation
  * @n: node
  *
- * Return: true if so.  Then no leader may empty it.
+ * Return: true if so. No leader may then truncate the whole log.
  */
 bool check_has_committed(const struct sim *s, const struct sim_node *n)
 {
@@ -152,9 +151,9 @@ bool check_has_committed(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * check_committed_chain() - the chain of a committed entry
+ * check_committed_chain() - the chain hash of a committed entry
  * @s: simulation
- * @index: of the entry
+ * @index: index of the entry
  *
  * Return: the chain, 0 if @index is not committed.
  */
@@ -166,11 +165,11 @@ u64 check_committed_chain(const struct sim *s, u64 index)
 }
 
 /**
- * check_chain() - the chain of an entry
- * @before: the chain of the entry before, 0 for the first
+ * check_chain() - hash a log up to and including an entry
+ * @before: chain hash of the previous entry, 0 for the first
  * @e: the entry
  *
- * Return: the chain.
+ * Return: the entry's chain hash.
  */
 u64 check_chain(u64 before, const struct raft_entry *e)
 {
@@ -182,7 +181,7 @@ u64 check_chain(u64 before, const struct raft_entry *e)
 	return sim_hash(h, e->serial << 16 ^ e->origin << 8 ^ e->type);
 }
 
-/* What the observer knows of an entry.  A new position is empty. */
+/* Find the record of the entry at @index and @term, or create it with @chain. */
 static struct version *version(struct check *c, u64 index, u64 term, u64 chain)
 {
 	struct position *p;
@@ -211,7 +210,7 @@ static struct version *version(struct check *c, u64 index, u64 term, u64 chain)
 	return v;
 }
 
-/* Log matching: an entry with this index and term has only one history. */
+/* Log matching: logs that share an entry's index and term are identical up to that entry. */
 static void check_match(const struct sim *s, const struct sim_node *n, u64 index,
 			const struct raft_entry *e, u64 chain)
 {
@@ -272,10 +271,10 @@ static void log_cut(struct chk_log *log, u64 n)
 }
 
 /**
- * check_current() - a node is about to make another snapshot current
+ * check_current() - note that a node is switching to another snapshot
  * @n: node
  *
- * A bare snapshot has no commands, even if the log had them.
+ * With a bare (witness) snapshot the node lacks commands, even if its log had them.
  */
 void check_current(const struct sim_node *n)
 {
@@ -286,8 +285,8 @@ void check_current(const struct sim_node *n)
 }
 
 /*
- * A snapshot has replaced the beginning of a node's log.  All entries before the log must be the
- * committed ones, whether the node had them or not.
+ * A snapshot has replaced a node's log up to @base. The snapshot must match the committed log,
+ * whether or not the node ever had those entries.
  */
 static void log_base(const struct sim *s, const struct sim_node *n, u64 base, u64 term)
 {
@@ -312,7 +311,7 @@ static void log_base(const struct sim *s, const struct sim_node *n, u64 base, u6
 }
 
 /**
- * check_persist() - a step has changed the log of a node in memory
+ * check_persist() - check and record the change that a step made to a node's log
  * @s: simulation
  * @n: node, with its new status
  * @old: its status before the step
@@ -337,7 +336,10 @@ void check_persist(const struct sim *s, const struct sim_node *n,
 				 (ull)old->commit);
 		log_cut(log, p->truncate_from - 1);
 	}
-	/* The hard state may be durable before the base, beside entries that were overruled. */
+	/*
+	 * The hard state may become durable before the new base. Its commit index must not cover
+	 * the conflicting entries that are then still on disk.
+	 */
 	if (p->what & RAFT_PERSIST_BASE && p->what & RAFT_PERSIST_HARD_STATE &&
 	    p->base > old->commit && p->hs.commit > max(old->commit, n->disk.hs.commit))
 		sim_fail(s, "node %u calls %llu committed in a log that a snapshot replaces",
@@ -444,7 +446,7 @@ static void check_vote(const struct sim *s, const struct sim_node *n, u64 term,
 			 n->id, candidate, (ull)term);
 }
 
-/* Is the node a leader, or was it one until this step made it step down? */
+/* Does the node lead @term, or did it lead @term before stepping down? */
 static bool leads_term(const struct sim *s, const struct sim_node *n, u64 term)
 {
 	if (n->st.term != term)
@@ -458,7 +460,10 @@ static bool is_of(const struct raft_msg *m, const struct raft_snapshot *of)
 	return m->snapshot_index == of->index && m->snapshot_id == of->id;
 }
 
-/* An answer may wait for the hard state while the next snapshot arrives.  It is only late then. */
+/*
+ * Bytes stored of the snapshot that reply @m refers to. A reply can be delayed by a hard state
+ * write while a newer snapshot arrives, so the abandoned snapshot counts too.
+ */
 static u64 stored_bytes(const struct sim_disk *d, const struct raft_msg *m)
 {
 	if (is_of(m, &d->incoming.of))
@@ -467,7 +472,7 @@ static u64 stored_bytes(const struct sim_disk *d, const struct raft_msg *m)
 }
 
 /**
- * check_sent() - a message leaves: is it true?
+ * check_sent() - check an outgoing message against the sender's role and durable state
  * @s: simulation
  * @n: sender
  * @m: message
@@ -507,7 +512,7 @@ void check_sent(const struct sim *s, const struct sim_node *n, const struct raft
 		    !sim_disk_has(s, n, m->match_index, chain_at(n, m->match_index)))
 			sim_fail(s, "node %u acknowledges entry %llu, which is not on its disk",
 				 n->id, (ull)m->match_index);
-		/* The entry may be damaged on the disk, and the log would not know it. */
+		/* The log on disk must reach the entry, or its corruption would go unnoticed. */
 		if (m->match_index > n->disk.n)
 			sim_fail(s, "node %u acknowledges entry %llu, which only its snapshot has",
 				 n->id, (ull)m->match_index);
@@ -530,10 +535,10 @@ void check_sent(const struct sim *s, const struct sim_node *n, const struct raft
 }
 
 /**
- * check_disk() - a hard state replaces the one on disk
+ * check_disk() - check a hard state that is about to replace the one on disk
  * @s: simulation
  * @n: node
- * @hs: the new one
+ * @hs: new hard state
  */
 void check_disk(const struct sim *s, const struct sim_node *n,
 		const struct raft_hard_state *hs)
@@ -620,7 +625,7 @@ static void check_one_history(const struct sim *s, const struct sim_node *n)
 		sim_fail(s, "node %u has another name for the history", n->id);
 }
 
-/* Else a boot would need memory for all evicted entries. */
+/* The disk must record evicted entries as committed, or a boot would need memory for them all. */
 static void check_hint(const struct sim *s, const struct sim_node *n)
 {
 	const struct sim_disk *d = &n->disk;
@@ -632,7 +637,7 @@ static void check_hint(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * check_step() - a node took a step
+ * check_step() - check the invariants after a step of a node's core
  * @s: simulation
  * @n: node, with its new status
  * @old: its status before
@@ -681,7 +686,7 @@ void check_step(const struct sim *s, const struct sim_node *n,
 }
 
 /**
- * check_boot() - a node came up with what was on its disk
+ * check_boot() - check a booted node against the contents of its disk
  * @s: simulation
  * @n: node, with its first status
  */
@@ -715,8 +720,8 @@ void check_boot(const struct sim *s, const struct sim_node *n)
  * sim_disk_has() - is an entry durable at a node, in its log or its snapshot?
  * @s: simulation
  * @n: node
- * @index: of the entry
- * @chain: the log up to it
+ * @index: index of the entry
+ * @chain: hash of the log up to @index
  *
  * Return: true if so.
  */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * check.h - the checker: it sees every step of the world, and changes nothing in it.
+ * check.h - the checker, which observes every step of the simulation and changes nothing.
  */
 #ifndef _SIM_CHECK_H
 #define _SIM_CHECK_H
 
 #include "../state/state.h"
 
-/* check.c: what must hold, always */
+/* check.c: invariants of elections and logs */
 struct check *check_new(void);
 void check_free(struct check *c);
 void check_boot(const struct sim *s, const struct sim_node *n);
@@ -26,7 +26,7 @@ u64 check_committed(const struct sim *s);
 bool check_has_committed(const struct sim *s, const struct sim_node *n);
 u64 check_committed_chain(const struct sim *s, u64 index);
 
-/* check_apply.c: the same for what is applied */
+/* check_apply.c: invariants of applied entries */
 struct check_apply *check_apply_new(void);
 void check_apply_free(struct check_apply *c);
 bool check_applies(const struct sim *s, const struct sim_node *n, u64 first, u64 last);
@@ -42,7 +42,7 @@ const char *check_text(const struct sim *s, u64 index);
 u64 check_find(const struct sim *s, u64 id);
 bool check_is_fate(const struct sim *s, const struct sim_prop *p);
 
-/* check_config.c: the same for configurations and reads */
+/* check_config.c: invariants of configurations and reads */
 bool check_joint(const struct raft_membership *c);
 bool check_votes(const struct raft_member *m);
 const struct raft_member *check_member(const struct raft_membership *c, u32 id);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * check_apply.c - rules for applied entries, and for the answers that proposers get.
+ * check_apply.c - invariants of applied entries and of the results that proposers get.
  *
- * Tells the rules of kmod/core/dedup.c and client_session.c a second time, in other words.  Every
- * entry has one fate, the same on every node.  Every command is applied once, in the order of its
- * origin.
+ * This is an independent implementation of the rules in kmod/core/dedup.c and client_session.c. An
+ * entry's fate (applied or dropped) must be the same on every node. Every command is applied once,
+ * in the order in which its origin proposed it.
  */
 #include <stdlib.h>
 
@@ -17,7 +17,7 @@ struct session {
 	u64 serial;
 };
 
-/* A boot of which a proposal was applied. */
+/* An incarnation of a node that has had a proposal applied. */
 struct boot {
 	u32 origin;
 	u64 incarnation;
@@ -26,11 +26,11 @@ struct boot {
 struct client {
 	u64 id;
 	u64 serial;
-	u64 index;			/* where that was applied */
+	u64 index;			/* index at which @serial was applied */
 	u64 used;
 };
 
-/* An entry that is decided. */
+/* An entry that has been applied or dropped. */
 struct decided {
 	u8 fate;		/* RAFT_ENTRY_*; 0: not a proposal */
 	u8 type;
@@ -43,7 +43,7 @@ struct decided {
 struct check_apply {
 	struct decided *at;	/* by index */
 	u64 cap;
-	u64 decided;		/* fates are known up to here */
+	u64 decided;		/* last index that was applied or dropped */
 	struct session sessions[SIM_MAX_ID + 1];
 	u32 n_origins;
 	struct boot *boots;
@@ -53,9 +53,9 @@ struct check_apply {
 };
 
 /**
- * check_apply_new() - an observer that has seen nothing applied
+ * check_apply_new() - allocate an empty checker for applied entries
  *
- * Return: the observer.
+ * Return: the checker.
  */
 struct check_apply *check_apply_new(void)
 {
@@ -63,8 +63,8 @@ struct check_apply *check_apply_new(void)
 }
 
 /**
- * check_apply_free() - forget everything
- * @c: observer
+ * check_apply_free() - free the checker for applied entries
+ * @c: checker
  */
 void check_apply_free(struct check_apply *c)
 {
@@ -104,7 +104,7 @@ static void client_open(struct check_apply *c, u64 index)
 	*slot = (struct client) { .id = index, .used = index };
 }
 
-/* The rule of client_session.c.  A copy gets the answer of the first command. */
+/* Deduplicate as client_session.c does: a retry is dropped and gets the original's result. */
 static u8 client_fate(struct check_apply *c, const struct raft_entry *e, u64 index)
 {
 	struct client *cl = client(c, e->client);
@@ -120,8 +120,8 @@ static u8 client_fate(struct check_apply *c, const struct raft_entry *e, u64 ind
 }
 
 /*
- * A group with many origins forgets some.  A new log of such a node may have a lower incarnation
- * than the old one had.  Its first proposal is no copy, so the group may apply it.
+ * A group with many origins evicts some dedup records. An evicted origin may return with a new log
+ * and a lower incarnation. Its first proposal is not a duplicate, so the group may apply it.
  */
 static bool begins_anew(const struct check_apply *c, const struct raft_entry *e)
 {
@@ -190,7 +190,7 @@ static void decide(const struct sim *s, u64 index, const struct raft_entry *e)
 	s->count->dropped += d->fate == RAFT_ENTRY_DROPPED;
 }
 
-/* Node @n applies or drops the proposal @e. */
+/* Check that node @n is right to apply or drop the proposal @e. */
 void check_fate(const struct sim *s, const struct sim_node *n, u64 index,
 		const struct raft_entry *e)
 {
@@ -215,7 +215,7 @@ void check_fate(const struct sim *s, const struct sim_node *n, u64 index,
 			   "applied" : "dropped");
 }
 
-/* Repetition @i of this update must name the entry that first applied the client's command. */
+/* Retry @i in this update must refer to the entry that first applied the client's command. */
 void check_repeated(const struct sim *s, const struct sim_node *n, u32 i)
 {
 	const struct raft_update *up = &s->up;
@@ -240,7 +240,7 @@ bool check_applies(const struct sim *s, const struct sim_node *n, u64 first, u64
 	return false;
 }
 
-/* Node @n has applied the entries of an update. */
+/* Check the number of client sessions after node @n has applied an update. */
 void check_applied(const struct sim *s, const struct sim_node *n)
 {
 	if (n->applied == s->applied->decided &&
@@ -260,7 +260,7 @@ struct sim_payload *check_command(const struct sim *s, u64 index)
 }
 
 /**
- * check_acked() - a caller was told that its proposal is committed
+ * check_acked() - check that an acknowledged proposal was applied
  * @s: simulation
  * @p: the proposal
  */
@@ -277,7 +277,7 @@ void check_acked(const struct sim *s, const struct sim_prop *p)
 /**
  * check_text() - the command of an entry that was applied
  * @s: simulation
- * @index: of the entry
+ * @index: index of the entry
  *
  * Return: the text.
  */
@@ -293,9 +293,9 @@ const char *check_text(const struct sim *s, u64 index)
 /**
  * check_find() - where a command was applied
  * @s: simulation
- * @id: names the command
+ * @id: payload id of the command
  *
- * Return: the index of its entry, 0 if it was not.
+ * Return: the index of its entry, or 0 if it was not applied.
  */
 u64 check_find(const struct sim *s, u64 id)
 {
@@ -314,7 +314,7 @@ u64 check_find(const struct sim *s, u64 id)
  * @s: simulation
  * @p: proposal with an index
  *
- * Return: true if it is there, or the command that it repeated.
+ * Return: true if that entry holds the proposal or, for a retry, the original command.
  */
 bool check_is_fate(const struct sim *s, const struct sim_prop *p)
 {
@@ -352,12 +352,12 @@ static void check_machine(const struct sim *s, const struct sim_node *n, u64 ind
 }
 
 /**
- * check_installs() - a node is about to take over the state of its snapshot
+ * check_installs() - check that a node may load its snapshot
  * @s: simulation
  * @n: node, with its new status
- * @boot: it boots with it
+ * @boot: the node is booting
  *
- * Return: false if it must not.
+ * Return: false if loading the snapshot would break an invariant.
  */
 bool check_installs(const struct sim *s, const struct sim_node *n, bool boot)
 {
@@ -375,12 +375,12 @@ bool check_installs(const struct sim *s, const struct sim_node *n, bool boot)
 	return true;
 }
 
-/* Node @n has taken over the state of its snapshot, at a @boot or from the leader. */
+/* Check the state of node @n after it has loaded a snapshot, at @boot or from the leader. */
 void check_installed(const struct sim *s, const struct sim_node *n, bool boot)
 {
 	u64 index = n->disk.snap.of.index;
 
-	/* Entries that the node lacks may have passed at the boot. */
+	/* Skip incomplete state machines. A boot may have applied entries without commands. */
 	if (!raft_snapshot_is_bare(&n->disk.snap.of) && !n->stateless &&
 	    !(boot && n->st.bare))
 		check_machine(s, n, n->applied);

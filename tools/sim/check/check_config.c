@@ -42,7 +42,7 @@ bool check_joint(const struct raft_membership *c)
  * check_votes() - does a member vote?
  * @m: member, or NULL
  *
- * Return: true if it votes in one of the halves.
+ * Return: true if it is among the old or the new voters.
  */
 bool check_votes(const struct raft_member *m)
 {
@@ -54,7 +54,7 @@ bool check_votes(const struct raft_member *m)
  * @c: configuration
  * @id: node
  *
- * Return: the member, NULL if it is none.
+ * Return: the member, or NULL if @id is not a member.
  */
 const struct raft_member *check_member(const struct raft_membership *c, u32 id)
 {
@@ -66,7 +66,7 @@ const struct raft_member *check_member(const struct raft_membership *c, u32 id)
 	return NULL;
 }
 
-/* How many nodes vote in one half of one configuration and not in a half of another. */
+/* Count the nodes that vote in @half_a of @a, but not in @half_b of @b. */
 static u32 voters_beyond(const struct raft_membership *a, enum half half_a,
 			 const struct raft_membership *b, enum half half_b)
 {
@@ -100,8 +100,8 @@ static bool same(const struct raft_membership *a,
 /**
  * check_config_before() - the last configuration that was committed up to an index
  * @s: simulation
- * @index: the index, committed
- * @c: filled
+ * @index: a committed index
+ * @c: result
  */
 void check_config_before(const struct sim *s, u64 index,
 			 struct raft_membership *c)
@@ -124,7 +124,7 @@ static bool read_config(const struct sim *s, const struct sim_node *n, u64 index
 	const struct raft_entry *e = sim_entry(n, index);
 	const struct sim_payload *p = e ? e->payload : NULL;
 
-	/* It was committed before it was dropped, whether it is in force or not. */
+	/* A compacted configuration must be among the committed ones. */
 	if (!e && index <= n->seen->log.base) {
 		check_config_before(s, index, c);
 		if (c->index == index)
@@ -156,7 +156,7 @@ static const struct sim_prop *change_of(const struct sim *s, const struct raft_e
 	return NULL;
 }
 
-/* Node @n is about to handle @m. */
+/* Record when node @n last received a reply from the sender of @m. */
 void check_received(const struct sim *s, const struct sim_node *n, const struct raft_msg *m)
 {
 	if (raft_msg_is(m, RAFT_KIND_ANSWER))
@@ -189,7 +189,7 @@ static bool half_replies(const struct sim *s, const struct sim_node *n,
 	return voters < 2 ? replies == voters : 2 * (replies - moved) > voters;
 }
 
-/* The first entry of a change that is not forced must have a quorum that replies to leader @n. */
+/* Unless forced, a change may begin only if a quorum of @c has recently replied to leader @n. */
 static void check_live_quorum(const struct sim *s, const struct sim_node *n,
 			      const struct raft_membership *c)
 {
@@ -208,14 +208,14 @@ static void check_live_quorum(const struct sim *s, const struct sim_node *n,
 }
 
 /**
- * check_config_append() - a configuration is appended to the log of a node
+ * check_config_append() - check a configuration that a node appends to its log
  * @s: simulation
  * @n: node, with its new status; the entry is the last of its log
- * @index: of the entry
+ * @index: index of the entry
  * @old: the node's status before the step
  *
- * A leader changes the members only after it has committed an entry in its term (pitfall 20).  It
- * has one uncommitted change at a time (pitfall 21), unless it takes that one back.
+ * A leader may change the membership only after committing an entry of its own term (pitfall 20).
+ * Only one change may be uncommitted (pitfall 21), unless the new entry aborts it.
  */
 void check_config_append(const struct sim *s, const struct sim_node *n, u64 index,
 			 const struct raft_status *old)
@@ -240,7 +240,7 @@ void check_config_append(const struct sim *s, const struct sim_node *n, u64 inde
 			 n->id, (ull)term);
 }
 
-/* Is the snapshot gone that comes before the log? */
+/* Has the node lost the snapshot that precedes its log? */
 static bool snapshot_gone(const struct sim_node *n)
 {
 	return n->st.wants > n->st.snapshot;
@@ -250,19 +250,19 @@ static void initial(const struct sim *s, const struct sim_node *n,
 		    struct raft_membership *c)
 {
 	memset(c, 0, sizeof(*c));
-	/* Every snapshot has the configuration of its index. */
+	/* Even a blank node learns the initial configuration from a snapshot. */
 	if ((n->member && !n->blank) || (n->seen->log.base && !snapshot_gone(n)))
 		c->n = sim_initial(s, c->m);
 }
 
 /**
- * check_campaign() - a node asks for votes
+ * check_campaign() - check that a node may request votes
  * @s: simulation
  * @n: node
  *
- * The node must vote in its own configuration (pitfall 25), or in an earlier one that may still be
- * in force.  In the second case it may be the only node with the entry that takes its vote away,
- * and then no other node can be elected (thesis 4.2.2).
+ * The node must be a voter in its latest configuration (pitfall 25), or in an earlier one that may
+ * still be in force. The latter is needed because it may be the only node with the entry that
+ * removes its vote, and then no other node can be elected (thesis 4.2.2).
  */
 void check_campaign(const struct sim *s, const struct sim_node *n)
 {
@@ -284,7 +284,7 @@ void check_campaign(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * check_config_step() - a node took a step: which configuration is in force?
+ * check_config_step() - check which configuration a node uses after a step
  * @s: simulation
  * @n: node, with its new status
  */
@@ -338,7 +338,7 @@ static bool may_follow(const struct raft_membership *a,
 	return distance(a, HALF_NEW, b, HALF_NEW) <= 1;
 }
 
-/* The change is committed first, and can still end without a new voter. */
+/* Can the change fail after its first entry commits, because the new node never catches up? */
 static bool may_be_given_up(const struct raft_change *c)
 {
 	enum raft_change_op op = c->item[0].op;
@@ -347,7 +347,7 @@ static bool may_be_given_up(const struct raft_change *c)
 			     op == RAFT_OP_ADD_WITNESS);
 }
 
-/* The change that asked for a committed configuration must not have failed. */
+/* Record the request behind a committed configuration, and check that it has not failed. */
 static void remember_change(const struct sim *s, const struct sim_node *n, u64 index)
 {
 	const struct sim_prop *p = change_of(s, sim_entry(n, index));
@@ -374,9 +374,9 @@ u64 check_change_entry(const struct sim *s, const struct sim_prop *p)
 }
 
 /**
- * check_config_committed() - entries are committed, for the first time anywhere
+ * check_config_committed() - check the configurations among newly committed entries
  * @s: simulation
- * @n: node that knows it
+ * @n: first node to commit the entries
  * @first: first index
  * @last: last index
  */
@@ -403,7 +403,7 @@ void check_config_committed(const struct sim *s, const struct sim_node *n, u64 f
 	}
 }
 
-/* A disk that was wiped or damaged later had the entry when the node acknowledged it. */
+/* Was the entry durable on node @id? It still counts if the disk was wiped or damaged later. */
 static bool had(const struct sim *s, u32 id, u64 index, u64 chain)
 {
 	const struct sim_node *m = s->by_id[id];
@@ -424,7 +424,7 @@ static bool lacks_command(const struct sim *s, u32 id, u64 index)
 	return index <= d->n && raft_entry_is_bare(&d->e[index - 1]);
 }
 
-/* One of them must have the command on its disk. */
+/* Is the entry durable on a majority of @half, with its command on at least one of them? */
 static bool half_has(const struct sim *s, const struct raft_membership *c,
 		     enum half half, u64 index, u64 chain)
 {
@@ -456,11 +456,11 @@ static bool majority_has(const struct sim *s, const struct sim_node *n,
  * @s: simulation
  * @n: node that commits, with its new status
  * @index: last index that it has committed
- * @before: the same before the step
+ * @before: highest committed index before the step
  *
- * The voters are those of the configuration in force at that node, and of a joint one both halves.
- * A step that appends a configuration may have committed entries before or after that.  The
- * configuration that it replaces was committed by its own majority, unless it was taken back.
+ * The node's current configuration defines the voters; a joint one needs both majorities. If the
+ * step appended a configuration, a majority of either that or the previous one will do. The
+ * previous configuration entry itself needs its own majority, unless it was aborted.
  */
 void check_majority(const struct sim *s, const struct sim_node *n, u64 index, u64 before)
 {
@@ -481,7 +481,7 @@ void check_majority(const struct sim *s, const struct sim_node *n, u64 index, u6
 }
 
 /**
- * check_read() - a read is answered
+ * check_read() - check that a completed read is not stale
  * @s: simulation
  * @n: node that answers
  * @p: the read, with its index
@@ -505,12 +505,12 @@ static bool leads(const struct sim_node *n)
 }
 
 /**
- * check_lease() - a leader took a step
+ * check_lease() - check leases after a leader's step
  * @s: simulation
  * @n: node, with its new status
  *
- * While a lease lasts, no node leads in a later term.  This can be checked without a write or a
- * read.  A leader that stands still keeps its lease, and may answer by it later.
+ * No later term may have a leader while a lease lasts. This check needs no client requests. Paused
+ * leaders count too, since they may serve lease reads when they resume.
  */
 void check_lease(const struct sim *s, const struct sim_node *n)
 {
@@ -565,7 +565,7 @@ static bool as_asked(const struct raft_membership *c,
 	return false;
 }
 
-/* The configuration after the one at an index, if the log of a node has one. */
+/* Does the next configuration after @index in the node's log abort the change? */
 static bool taken_back(const struct sim *s, const struct sim_node *n, u64 index)
 {
 	struct raft_membership c;
@@ -579,13 +579,13 @@ static bool taken_back(const struct sim *s, const struct sim_node *n, u64 index)
 }
 
 /**
- * check_change() - the caller of a change gets its outcome
+ * check_change() - check the outcome that is reported for a membership change
  * @s: simulation
  * @n: node that was asked
  * @p: the change, with its outcome
  *
- * A change that succeeded must be in force.  One that failed must never have been, except for a
- * change that was taken back, or a learner that did not become a voter.
+ * A successful change must be in force. A failed change must have no committed entry, unless it was
+ * aborted or it added a learner that was never promoted.
  */
 void check_change(const struct sim *s, const struct sim_node *n, const struct sim_prop *p)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * check_slip.c - the rules that still hold after an operator's mistake.
+ * check_slip.c - the invariants that still hold after an operator error.
  */
 #include "check.h"
 
