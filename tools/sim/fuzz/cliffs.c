@@ -27,7 +27,7 @@ static u64 draw(struct pair *p, u64 from, u64 to)
 	return from + p->random % (to - from + 1);
 }
 
-/* Each doubling from @from on is equally likely. */
+/* Draw on a logarithmic scale: each of the @doublings octaves above @from is equally likely. */
 static u64 draw_scale(struct pair *p, u64 from, u32 doublings)
 {
 	u64 low = from << draw(p, 0, doublings - 1);
@@ -65,7 +65,7 @@ static bool keeps_half_the_rate(struct pair *p)
 	return 2 * p->is.rate >= p->was.rate;
 }
 
-/* An impaired minority, against the same nodes unplugged. */
+/* Compare a group that has an impaired minority with one in which those nodes are unplugged. */
 static bool minority(struct pair *p)
 {
 	struct trial *t = &p->usual;
@@ -90,7 +90,7 @@ static bool minority(struct pair *p)
 	return keeps_half_the_rate(p);
 }
 
-/* Commands that are a tenth larger or smaller. */
+/* Changing the command size by a tenth must not halve or double the rate. */
 static bool size(struct pair *p)
 {
 	p->usual.size = p->usual.size ?: RAFT_DATAGRAM_MAX;
@@ -99,7 +99,7 @@ static bool size(struct pair *p)
 	return keeps_half_the_rate(p) && 2 * p->was.rate >= p->is.rate;
 }
 
-/* A shorter round trip. */
+/* A shorter round trip must not halve the rate. */
 static bool round_trip(struct pair *p)
 {
 	/* Pacing begins at 2 ms. A slow disk would hide its effect. */
@@ -112,7 +112,7 @@ static bool round_trip(struct pair *p)
 	return keeps_half_the_rate(p);
 }
 
-/* One lost datagram may cost four retransmission timeouts, also if the group has no spare node. */
+/* One lost datagram may cost at most four retransmission timeouts, even with a bare quorum. */
 static bool one_loss(struct pair *p)
 {
 	struct trial *t = &p->usual;
@@ -121,7 +121,7 @@ static bool one_loss(struct pair *p)
 	t->client_node = (u32)draw(p, TRIAL_LEADER, 2);
 	if (draw(p, 0, 2))
 		t->clients = 1;
-	/* Otherwise nearly every datagram is a fragment in the middle of a message. */
+	/* Favour small commands: with large ones, nearly every loss hits a middle fragment. */
 	if (draw(p, 0, 1))
 		t->size = min(t->size, 256U);
 	t->sick = (u32)draw(p, 0, t->nodes / 2);

@@ -2,9 +2,8 @@
 /*
  * fuzz.c - raft-sim fuzz: seeds, jobs, progress, and the report of a failure.
  *
- * One process per job; they share a page of totals.  A seed that fails is run
- * again with fewer actions to find the shortest life that still fails, and the
- * command that replays it is printed.
+ * Each job is a process, and the totals are in shared memory. A failing seed is rerun with fewer
+ * actions to find the shortest run that still fails. The report includes a command to replay it.
  */
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -15,7 +14,7 @@
 #include "fuzz.h"
 
 #define MAX_JOBS	64
-#define MAX_ACTIONS	16384U		/* more than any life has */
+#define MAX_ACTIONS	16384U		/* upper bound on the actions of any run */
 
 /* Totals of the jobs.  Each job writes only its own slot. */
 struct board {
@@ -88,9 +87,9 @@ static struct sim *run_seed(u64 seed, const struct sim_life *life)
 }
 
 /**
- * sim_fuzz_seed() - run one random life
- * @seed: its number
- * @life: how to run it
+ * sim_fuzz_seed() - run one seed
+ * @seed: random seed
+ * @life: options of the run
  * @why: filled with the reason if it fails
  * @size: bytes of @why
  * @count: totals are added here
@@ -211,7 +210,7 @@ static u32 modes_run(const struct sim_life *life)
 	return all;
 }
 
-/* Returns false if a seed failed, or the run as a whole. */
+/* Print the totals. Returns false if a seed failed or required coverage is missing. */
 static bool summary(const struct board *board, const struct options *o,
 		    double start)
 {
@@ -228,7 +227,7 @@ static bool summary(const struct board *board, const struct options *o,
 	return !failures;
 }
 
-/* Fork the jobs and wait for them.  Returns the number of seeds that are left. */
+/* Fork the jobs and wait for them. Returns 1 if a job died or could not be forked, else 0. */
 static int run_jobs(struct board *board, const struct options *o, double start)
 {
 	double next = start + 5;
@@ -331,7 +330,7 @@ static bool parse_options(int argc, char **argv, struct options *o)
 		else
 			return false;
 	}
-	/* The files are those of one seed. */
+	/* The history files can hold only one seed. */
 	if (o->life.history && o->from != o->to)
 		return false;
 	return seeds && o->jobs && o->jobs <= MAX_JOBS;
@@ -342,7 +341,7 @@ static bool parse_options(int argc, char **argv, struct options *o)
  * @argc: number of words after "fuzz"
  * @argv: the words
  *
- * Return: 0 if no seed fails and nothing is missing, else 1; 2 for wrong usage.
+ * Return: 0 on success, 1 if a seed fails or required coverage is missing, 2 for wrong usage.
  */
 int sim_fuzz_command(int argc, char **argv)
 {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * fuzz.h - one random life of a random cluster.
+ * fuzz.h - the fuzzer, which runs random actions on a random cluster for each seed.
  */
 #ifndef _FUZZ_H
 #define _FUZZ_H
 
 #include "../world/world.h"
 
-/* What a seed of the fuzzer is about: fuzz.c. */
+/* The fuzzer's modes; see Documentation/internals/simulator.rst. */
 enum sim_mode {
-	SIM_ANY,		/* the seed says which */
+	SIM_ANY,		/* the seed selects the mode */
 	SIM_LIFE,
 	SIM_UNEVEN,
 	SIM_STAY,
@@ -22,40 +22,40 @@ enum sim_mode {
 /* How to run a seed of the fuzzer. */
 struct sim_life {
 	enum sim_mode mode;
-	u32 max_actions;	/* before the faults end */
+	u32 max_actions;	/* end the faults after this many actions */
 	bool trace;
-	bool remember;		/* the last lines of the trace */
+	bool remember;		/* keep the last trace lines */
 	bool history_alone;	/* as in struct sim */
-	const char *history;	/* file for it, or NULL */
+	const char *history;	/* path prefix for the history files, or NULL */
 };
 
 #define FUZZ_HOLDS	4
 #define FUZZ_CLIENTS	3
 
 /**
- * struct fuzz - one seed that is run
- * @s: the world
- * @orders: tests order nodes to campaign
+ * struct fuzz - the state of one random run
+ * @s: simulation
+ * @orders: actions may force elections
  * @uneven: nodes have settings and clocks of their own, which change
  * @full: logs fill up, and memory runs out
- * @lasts: one cluster lives for very long
- * @changes: members come and go
- * @transfers: the leadership is handed over
+ * @lasts: the run is in mode "long"
+ * @changes: actions include membership changes
+ * @transfers: actions include leadership transfers
  * @reads: clients ask for read barriers
  * @sessions: clients have sessions
  * @few: only a bare majority is up
- * @stuck: with @few: none of these nodes can lead, because only the others have some entries
+ * @stuck: the group cannot make progress, for a reason that may_be_stuck() accepts
  * @snapshots: snapshots are taken, and logs compacted
  * @damage: entries on disk get damaged
- * @hopeless: ... on any number of disks, so the group may have to wait for ever
+ * @hopeless: any number of disks may lose data, so the group may have to wait forever
  * @evicts: entries are evicted from memory
  * @opened: the proposal that opened the session of each client, or NULL
  * @last: the last command of each client, or NULL
- * @rng: random numbers of the actions: fewer actions do not change the earlier ones
+ * @rng: random state for choosing actions, separate from the simulation's
  * @n_actions: number of actions
- * @max_events: limit of the first phase
+ * @max_events: event limit of the fault phase
  * @holds: holds in use, which are replayed at random
- * @next_hold: next place in @holds
+ * @next_hold: next slot in @holds
  */
 struct fuzz {
 	struct sim *s;

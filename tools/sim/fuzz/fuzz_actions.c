@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_actions.c - everything that can happen to a cluster.
+ * fuzz_actions.c - the fuzzer's actions: random requests and faults.
  *
- * Owns the random numbers of the actions.  They come from the seed, by a generator of their own.
- * So the first N actions are the same, however many follow.
+ * Actions have their own random generator, derived from the seed. So the first N actions are the
+ * same, however many follow.
  */
 #include "fuzz.h"
 
@@ -20,11 +20,11 @@ u64 fuzz_random(struct fuzz *f, u64 n)
 }
 
 /**
- * fuzz_percent() - a chance
+ * fuzz_percent() - make a random decision
  * @f: fuzzer
- * @chance: in percent
+ * @chance: probability in percent
  *
- * Return: true with this chance.
+ * Return: true with that probability.
  */
 bool fuzz_percent(struct fuzz *f, u32 chance)
 {
@@ -32,7 +32,7 @@ bool fuzz_percent(struct fuzz *f, u32 chance)
 }
 
 /**
- * fuzz_between() - a number of a range
+ * fuzz_between() - draw a random number from an inclusive range
  * @f: fuzzer
  * @from: smallest
  * @to: largest
@@ -45,7 +45,7 @@ u64 fuzz_between(struct fuzz *f, u64 from, u64 to)
 }
 
 /**
- * fuzz_lacks() - does a node lack entries that it had, now or after its next boot?
+ * fuzz_lacks() - has a node lost data, or will its next boot find data missing?
  * @s: simulation
  * @n: node
  *
@@ -59,12 +59,12 @@ bool fuzz_lacks(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * fuzz_bare() - how many voters lack entries that they had?
+ * fuzz_bare() - count the voters that have lost data
  * @s: simulation whose members do not change
  * @n: a node that is about to lose its disk or a part of it, or NULL
  * @voters: filled with the number of voters
  *
- * Return: their number.
+ * Return: the count, with @n treated as having lost data.
  */
 u32 fuzz_bare(const struct sim *s, const struct sim_node *n, u32 *voters)
 {
@@ -96,13 +96,13 @@ static void act_propose(struct fuzz *f, struct sim_node *n)
 		   fuzz_percent(f, 2) ? fuzz_between(f, 1000, 60000) :
 		   fuzz_percent(f, 50) ? fuzz_between(f, 1, 300) : 0;
 
-	/* Only half of a full log gets free again, so a larger command would wait for ever. */
+	/* Logs are compacted only when half full, so a larger command might never fit. */
 	if (f->full)
 		size = min(size, n->disk.room / 4);
 	sim_propose(f->s, n, NULL, "p", size, count);
 }
 
-/* A campaign on order breaks the promises of leases, so not each life has it. */
+/* A forced election voids lease guarantees, so only some runs use this action. */
 static void act_campaign(struct fuzz *f, struct sim_node *n)
 {
 	if (f->orders && n->running && !n->failed)
@@ -177,7 +177,7 @@ static void act_crash(struct fuzz *f, struct sim_node *n)
 	sim_crash(f->s, n);
 }
 
-/* A write in flight is lost, or a part of it. */
+/* Crash a node just after a proposal, to lose all or part of a write in flight. */
 static void act_propose_crash(struct fuzz *f, struct sim_node *n)
 {
 	act_propose(f, n);
@@ -195,7 +195,7 @@ static void act_crash_all(struct fuzz *f, struct sim_node *n)
 		act_crash(f, f->s->nodes[i]);
 }
 
-/* Only a node that was off longer than any lease may vote at once. */
+/* Should @n withhold its vote after booting? It must, unless it was down longer than any lease. */
 static bool withholds(struct fuzz *f, const struct sim_node *n, u32 percent)
 {
 	return fuzz_percent(f, percent) ||
@@ -252,7 +252,7 @@ static bool has_witness(const struct sim *s)
 	return false;
 }
 
-/* A disk is lost, and the node starts with its old configuration. */
+/* Wipe a node's disk. The node restarts with its initial configuration. */
 static void act_wipe(struct fuzz *f, struct sim_node *n)
 {
 	struct sim *s = f->s;
@@ -267,7 +267,7 @@ static void act_wipe(struct fuzz *f, struct sim_node *n)
 		sim_boot(s, n, fuzz_percent(f, 50));
 }
 
-/* Damage the snapshot, or only its bytes after the image. */
+/* Corrupt either the whole snapshot or only its state machine data. */
 static void damage_snapshot(struct fuzz *f, struct sim_node *n)
 {
 	struct sim_snapshot *snap = &n->disk.snap;
@@ -301,9 +301,9 @@ static void damage(struct fuzz *f, struct sim_node *n)
 }
 
 /*
- * An entry is damaged, term and vote, or the snapshot.  No acknowledged entry may be lost by that,
- * however many disks are damaged.  In most lives the group must also go on.  Then a majority must
- * be whole, and so must be a node that has the commands where the others are witnesses.
+ * Corrupt an entry, the hard state or the snapshot. This must never lose an acknowledged entry,
+ * however many disks are hit. Most runs also require progress, so they keep a majority intact, and
+ * spare the full voters if the group has witnesses.
  */
 static void act_damage(struct fuzz *f, struct sim_node *n)
 {
@@ -321,7 +321,7 @@ static void act_damage(struct fuzz *f, struct sim_node *n)
 	if (fuzz_percent(f, 20))
 		return;
 	act_crash(f, n);
-	/* A torn write may have removed the entry. */
+	/* The crash's torn write may have truncated the corrupt entry before this boot. */
 	if (fuzz_percent(f, 80))
 		sim_boot(s, n, withholds(f, n, 50));
 }
@@ -334,7 +334,7 @@ static void act_transfer(struct fuzz *f, struct sim_node *n)
 		sim_transfer(f->s, n, NULL, target);
 }
 
-/* A node that leads, or believes so. */
+/* Pick a node that considers itself leader, or @n if there is none. */
 static struct sim_node *leads(struct fuzz *f, struct sim_node *n)
 {
 	u32 i, k = (u32)fuzz_random(f, f->s->n_nodes);
@@ -356,7 +356,7 @@ static void act_read(struct fuzz *f, struct sim_node *n)
 		sim_read(f->s, n, NULL, fuzz_percent(f, 40));
 }
 
-/* The node must refuse to compact beyond its snapshot, or at all if that is damaged. */
+/* The node must refuse to compact beyond its snapshot, or at all if the snapshot is damaged. */
 static void compact(struct fuzz *f, struct sim_node *n)
 {
 	u64 to = fuzz_between(f, 0, n->st.snapshot + fuzz_random(f, 3));
@@ -372,7 +372,7 @@ static void compact(struct fuzz *f, struct sim_node *n)
 			 (unsigned long long)first);
 }
 
-/* Mostly the snapshot of a leader, because only a leader sends it. */
+/* Take a snapshot and compact. Prefer the leader, whose snapshots get sent to followers. */
 static void act_snapshot(struct fuzz *f, struct sim_node *n)
 {
 	struct sim *s = f->s;
@@ -420,7 +420,7 @@ static void pass(struct fuzz *f, u64 ns)
 	sim_run(f->s, f->s->now + fuzz_random(f, ns + 1));
 }
 
-/* The others hear the node's last messages and answer, but the answers come late. */
+/* Delay the replies to the last messages of leader @old, and cut its outgoing links. */
 static void late_answers(struct fuzz *f, const struct sim_node *old)
 {
 	struct sim *s = f->s;
@@ -437,8 +437,8 @@ static void late_answers(struct fuzz *f, const struct sim_node *old)
 }
 
 /*
- * The leader stands still while the others elect a leader and write. Then node @n reads through the
- * old leader. Either @n was cut off too, or it has lost its disk and with it the new term.
+ * Pause the leader while the others elect a new one and write. Then node @n reads through the old
+ * leader. Node @n does not know the new term, because it was isolated too or has lost its disk.
  */
 static void act_read_through_old(struct fuzz *f, struct sim_node *n)
 {
@@ -472,9 +472,9 @@ static void act_read_through_old(struct fuzz *f, struct sim_node *n)
 }
 
 /*
- * If reads are ever stale, it is here.  A leader is cut off or stands still, maybe just after it
- * told another node to campaign.  The others elect a leader and write.  The old leader does not
- * know it, and gets a read.
+ * Try to provoke a stale read. Isolate or pause the leader, possibly during a leadership transfer.
+ * The others elect a new leader and write. Then read on the old leader, which knows nothing of
+ * this.
  */
 static void act_read_old(struct fuzz *f, struct sim_node *n)
 {
@@ -507,8 +507,9 @@ static void act_read_old(struct fuzz *f, struct sim_node *n)
 }
 
 /*
- * An old leader is back for a moment, when the others are about to elect another one.  One voter
- * hears it and grants a vote lease.  Then earlier requests to that voter arrive, in any order.
+ * Briefly reconnect an isolated leader to one voter in the middle of an election, so that the voter
+ * grants a vote lease. Then deliver a delayed pre-vote request from that voter, and a delayed vote
+ * request to it.
  */
 static void act_blink(struct fuzz *f, struct sim_node *n)
 {
@@ -536,7 +537,7 @@ static void act_blink(struct fuzz *f, struct sim_node *n)
 	pass(f, s->cfg.election_timeout);
 }
 
-/* An operator changes the settings of one node, or its clocks get another rate. */
+/* Change one node's settings or clock rate, or bring an old leader back in mid-election. */
 static void act_uneven(struct fuzz *f, struct sim_node *n)
 {
 	struct sim_node *old;
@@ -548,7 +549,7 @@ static void act_uneven(struct fuzz *f, struct sim_node *n)
 	fuzz_differ(f, n);
 	if (!fuzz_percent(f, 30) || f->s->failed[0])
 		return;
-	/* From now on nodes other than its leader may elect a leader. */
+	/* Isolate the leader to provoke an election under the new settings. */
 	old = leads(f, n);
 	if (old->st.role == RAFT_LEADER)
 		act_isolate(f, old);
@@ -640,7 +641,7 @@ static void act_wait(struct fuzz *f, struct sim_node *n)
 		fuzz_random(f, 2 * f->s->cfg.election_timeout));
 }
 
-/* A client repeats its command on any node until it has an answer. */
+/* A client retries its command on random nodes until the command is committed. */
 static void act_client(struct fuzz *f, struct sim_node *n)
 {
 	u32 i = (u32)fuzz_random(f, FUZZ_CLIENTS);
@@ -662,14 +663,14 @@ static void act_client(struct fuzz *f, struct sim_node *n)
 	if (last && last->outcome == SCN_COMMITTED)
 		serial += fuzz_between(f, 1, 2);
 	f->last[i] = sim_propose_client(f->s, n, open->index, serial, 1);
-	/* The client repeats its last command, or a very old one. */
+	/* Also resend the latest command or one of the two serials before it. */
 	if (fuzz_percent(f, 30))
 		sim_propose_client(f->s, any(f), open->index,
 				   fuzz_between(f, max_t(u64, serial, 3) - 2,
 						serial), 1);
 }
 
-/* One random thing happens. */
+/* Perform one random action. */
 static void action(struct fuzz *f)
 {
 	static const struct {
@@ -709,9 +710,9 @@ static void action(struct fuzz *f)
 }
 
 /**
- * fuzz_act() - time passes, and something happens
+ * fuzz_act() - advance time, then perform a random action
  * @f: fuzzer
- * @nr: its number
+ * @nr: number of the action, for the trace
  */
 void fuzz_act(struct fuzz *f, u32 nr)
 {
@@ -727,7 +728,7 @@ void fuzz_act(struct fuzz *f, u32 nr)
 }
 
 /**
- * fuzz_life() - anything may happen to any cluster
+ * fuzz_life() - run random actions on a random cluster
  * @f: fuzzer
  * @max: number of actions, at most
  */
@@ -745,7 +746,7 @@ void fuzz_life(struct fuzz *f, u32 max)
 }
 
 /**
- * fuzz_uneven() - as fuzz_life(), with a cluster in which no two nodes are alike
+ * fuzz_uneven() - as fuzz_life(), but each node has its own settings and clock rate
  * @f: fuzzer
  * @max: number of actions, at most
  */
@@ -760,8 +761,8 @@ void fuzz_uneven(struct fuzz *f, u32 max)
  * @f: fuzzer
  * @max: number of actions, at most
  *
- * In the end there is memory again, and half-full logs are compacted.  Then the group must go on,
- * although no log has become larger.
+ * When the faults end, memory is available again and half-full logs are compacted. The group must
+ * then make progress without any log being enlarged.
  */
 void fuzz_full(struct fuzz *f, u32 max)
 {

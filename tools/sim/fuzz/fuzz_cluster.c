@@ -8,7 +8,7 @@
 #define DAY	(86400000 * MS)
 
 /**
- * fuzz_weather() - the network gets better or worse
+ * fuzz_weather() - draw new rates of loss, duplication and reordering, and new delays
  * @f: fuzzer
  */
 void fuzz_weather(struct fuzz *f)
@@ -54,7 +54,7 @@ static void limits(struct fuzz *f)
 	}
 }
 
-/* One seed in 16 sends datagrams, over slow lines with short queues, and has large snapshots. */
+/* One seed in 16 uses datagrams, bottlenecks with short queues, and large snapshots. */
 static void lines(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -72,7 +72,7 @@ static void lines(struct fuzz *f)
 	}
 }
 
-/* Clocks differ by no more than a lease allows.  Two clocks can differ by twice their own error. */
+/* Skew each clock by less than half of lease_drift, so that any two stay within that limit. */
 static void clocks(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -87,12 +87,12 @@ static void clocks(struct fuzz *f)
 }
 
 /**
- * fuzz_differ() - a node gets its own settings, or other clocks
+ * fuzz_differ() - change a setting or a clock of one node
  * @f: fuzzer
  * @n: node, running or not
  *
- * The error of each clock is at most half the difference that two clocks may have.  The wall clock
- * counts at the next boot.
+ * The skew stays below half of lease_drift, so any two clocks are within that limit. A change to
+ * the wall clock takes effect at the next boot.
  */
 void fuzz_differ(struct fuzz *f, struct sim_node *n)
 {
@@ -123,13 +123,13 @@ void fuzz_differ(struct fuzz *f, struct sim_node *n)
 	}
 }
 
-/* These settings are made before the nodes boot. */
+/* Give the nodes different settings before they boot. */
 static void differ(struct fuzz *f)
 {
 	struct sim *s = f->s;
 	u32 i;
 
-	/* The clocks may differ already by as much as the setting allows, so it must not fall. */
+	/* Never lower lease_drift: clocks() may already have skewed the clocks up to it. */
 	s->cfg.lease_drift = (u32)fuzz_between(f, max(s->cfg.lease_drift, 1000U), 100000);
 	for (i = 0; i < s->n_nodes; i++)
 		while (fuzz_percent(f, 60))
@@ -162,7 +162,7 @@ static void members(struct fuzz *f)
 	s->cfg.unproven = fuzz_percent(f, f->changes ? 30 : 60);
 	/* With an even number of voters, a released version can get stuck in its first election. */
 	s->cfg.unproven &= voters % 2 || !sim_released;
-	/* Which nodes may lose their disks then is a matter of chance: fuzz_may_lose(). */
+	/* With membership changes, fuzz_may_lose() cannot ensure that a wipe spares a quorum. */
 	if (s->cfg.unproven && f->changes)
 		f->hopeless = true;
 	for (i = 1; i <= voters + learners + blank; i++) {
@@ -179,10 +179,10 @@ static void members(struct fuzz *f)
 }
 
 /**
- * fuzz_begin() - an empty world for a seed
- * @f: fuzzer, all 0
+ * fuzz_begin() - create an empty simulation for a seed
+ * @f: fuzzer, zeroed
  * @seed: seed
- * @life: how it is to be run
+ * @life: options of the run
  */
 void fuzz_begin(struct fuzz *f, u64 seed, const struct sim_life *life)
 {
@@ -199,7 +199,7 @@ void fuzz_begin(struct fuzz *f, u64 seed, const struct sim_life *life)
 }
 
 /**
- * fuzz_setup() - a random cluster, all nodes up
+ * fuzz_setup() - build a random cluster and boot its members
  * @f: fuzzer
  */
 void fuzz_setup(struct fuzz *f)
@@ -213,7 +213,7 @@ void fuzz_setup(struct fuzz *f)
 	f->sessions = fuzz_percent(f, 40);
 	f->snapshots = fuzz_percent(f, 50) || f->lasts;
 	f->damage = fuzz_percent(f, 30);
-	/* While members change, the set of voters is not known. */
+	/* If the voters can change, damage cannot be confined to a minority. */
 	f->hopeless = f->damage && (f->changes || fuzz_percent(f, 30));
 	f->evicts = fuzz_percent(f, 50);
 	if (f->evicts && fuzz_percent(f, 60))
@@ -226,7 +226,7 @@ void fuzz_setup(struct fuzz *f)
 	s->disk_delay = fuzz_percent(f, 50) ? SIM_DELAY :
 			fuzz_between(f, 10000, s->cfg.election_timeout / 10);
 	limits(f);
-	/* Snapshots with many parts. */
+	/* Split snapshots into many chunks. */
 	if (f->snapshots && fuzz_percent(f, 40)) {
 		s->cfg.max_batch_bytes = (u32)fuzz_between(f, 1, 700);
 		s->cfg.max_chunk = s->cfg.max_batch_bytes;

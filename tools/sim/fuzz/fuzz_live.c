@@ -2,22 +2,22 @@
 /*
  * fuzz_live.c - the second phase of a seed: all faults end, and the group must work.
  *
- * A group that does nothing breaks no rule of safety.  So here all nodes are up, and all links and
- * disks work.  The members must elect a leader, decide all requests, and bring their logs to the
- * same end.  Every acknowledged command must be at its index on every member.  After that a change
- * of the members and a transfer must work, whatever happened before.
+ * A group that does nothing is safe, so this phase checks liveness. All nodes are up, and all links
+ * and disks work. The members must elect a leader, complete all requests, and end with equal logs.
+ * Every acknowledged command must be at its index on every member. After that, membership changes
+ * and a leadership transfer must succeed.
  */
 #include "fuzz.h"
 
-/* Limit of one wait: elections without end write a no-op each, which looks like progress. */
+/* Limit on elections per wait. Each writes a no-op, so endless elections look like progress. */
 #define MAX_LEADERS	1000ULL
-/* The same for a proposal that is refused.  It is lower, because the history keeps each try. */
+/* Limit on elections while retrying a proposal. It is lower because the history keeps each try. */
 #define MAX_LEADERS_REFUSED	50ULL
 
 /*
- * This is generous: a correct cluster needs a few election time-outs.  It may need more without
- * PreVote.  There a candidate that cannot win raises the term of the voters again and again, and a
- * node that could win is always a term late, until it is lucky.
+ * How long to wait without progress. This is generous: a correct cluster needs a few election
+ * timeouts. Without PreVote it can take far longer, because a candidate that cannot win keeps
+ * raising the voters' term, and the node that could win stays a term behind until it gets lucky.
  */
 static u64 patience_of(const struct sim *s)
 {
@@ -25,7 +25,7 @@ static u64 patience_of(const struct sim *s)
 }
 
 /**
- * fuzz_end_faults() - all faults end, but nodes that are off stay off
+ * fuzz_end_faults() - end all faults, but do not boot stopped nodes
  * @f: fuzzer
  */
 void fuzz_end_faults(struct fuzz *f)
@@ -59,7 +59,7 @@ void fuzz_end_faults(struct fuzz *f)
 	}
 }
 
-/* Without PreVote, a node with a shorter time-out than the others disturbs them for ever. */
+/* Undo per-node settings. Without PreVote, a node with a shorter timeout disrupts forever. */
 static void settle_settings(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -118,9 +118,8 @@ struct sim_node *fuzz_leader(const struct sim *s)
 }
 
 /*
- * Does the node run, and is it a member?  The leader's configuration tells, or without a leader
- * the committed one.  The node's own does not: if it was cut off when it was removed, it may never
- * know.
+ * Is the node a running member? Use the leader's configuration, or else the committed one. The
+ * node's own configuration may be stale: a node removed while partitioned may never find out.
  */
 static bool belongs(const struct sim *s, const struct sim_node *n)
 {
@@ -129,7 +128,7 @@ static bool belongs(const struct sim *s, const struct sim_node *n)
 	return n->running && check_member(l ? &l->seen->conf : &s->seen->conf, n->id);
 }
 
-/* Is everything done that goes on by itself? */
+/* Is @c stable, with no joint phase or automatic promotion still to finish? */
 static bool is_final(const struct raft_membership *c)
 {
 	u32 i;
@@ -186,14 +185,14 @@ static bool all_equal(struct sim *s)
 			return false;
 		if (n->seen->log.bare && n->st.role != RAFT_WITNESS)
 			return false;
-		/* Entries that are known to be damaged are fetched. */
+		/* A damaged or lost snapshot must have been replaced. */
 		if (n->stateless || n->st.wants)
 			return false;
 	}
 	return a;
 }
 
-/* A number that grows while the group works off a backlog, and then stops. */
+/* A progress counter, which grows only while entries are stored, committed or applied. */
 static u64 work_done(const struct sim *s)
 {
 	u64 done = check_committed(s);
@@ -210,7 +209,7 @@ static bool needs_leader(const struct sim_node *n)
 	return n->st.unproven || n->stateless;
 }
 
-/* Of the running voters of @c, the witness or the full voter with the latest log. */
+/* The most up-to-date running voter of @c: a witness if @witness is set, else a full voter. */
 static const struct sim_node *longest(const struct sim *s, const struct raft_membership *c,
 				      bool witness)
 {
@@ -242,7 +241,7 @@ static bool only_a_witness_knows(const struct sim *s)
 	const struct sim_node *w = longest(s, &s->seen->conf, true);
 	const struct sim_node *n = longest(s, &s->seen->conf, false);
 
-	/* The best candidate may need a witness by a configuration that is not committed. */
+	/* The best candidate's uncommitted configuration may include a witness. */
 	if (!w && n)
 		w = longest(s, &n->seen->conf, true);
 	if (!w || fuzz_leader(s))
@@ -251,7 +250,7 @@ static bool only_a_witness_knows(const struct sim *s)
 	       (w->st.last_term == n->st.last_term && w->st.last > n->st.last);
 }
 
-/* Does a node lack entries or its snapshot?  If too many do, they cannot be given back. */
+/* Has any node lost entries or its snapshot? If too many have, the data cannot be recovered. */
 static bool somebody_lacks(const struct sim *s)
 {
 	u32 i;
@@ -275,7 +274,7 @@ static bool some_need_leader(const struct sim *s)
 	return false;
 }
 
-/* The group may have to wait for ever, for one of two reasons. */
+/* Is the lack of progress legitimate? It is if too much data is lost, or a witness is ahead. */
 static bool may_be_stuck(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -295,8 +294,9 @@ static bool may_be_stuck(struct fuzz *f)
 }
 
 /*
- * A removed node that has lost its log campaigns among the first members.  Without PreVote it
- * raises the term of one that has no log yet, and that deposes each leader.  An operator ends it.
+ * A removed node that has lost its log campaigns among the initial members. Without PreVote it
+ * raises the term of a member that has no log yet, which then deposes every leader. Restart such
+ * nodes blank, as an operator would.
  */
 static bool replace_strays(struct fuzz *f)
 {
@@ -315,7 +315,7 @@ static bool replace_strays(struct fuzz *f)
 	return any;
 }
 
-/* Let time pass until @done holds, or until there is no progress for too long. */
+/* Advance time until @holds returns true, or until there is no progress for too long. */
 static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 		     const char *what)
 {
@@ -349,7 +349,7 @@ static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 	}
 }
 
-/* Propose at a node.  Other proposals there may have to go first. */
+/* Propose at node @n, and retry while the error is temporary. */
 static void propose_at(struct fuzz *f, struct sim_node *n)
 {
 	struct sim *s = f->s;
@@ -363,7 +363,7 @@ static void propose_at(struct fuzz *f, struct sim_node *n)
 		p = sim_propose(s, n, NULL, "live", 0, 0);
 		if (p->outcome != SCN_FAILED || s->failed[0])
 			return;
-		/* The node may learn only now that it is a member, or that it is none. */
+		/* The node may only now learn that it was added or removed. */
 		if (p->error == -ENOTCONN && !belongs(s, n))
 			return;
 		if (p->error != -EAGAIN && p->error != -ENOTCONN &&
@@ -398,7 +398,7 @@ static void acknowledged_are_there(struct sim *s)
 		for (i = 0; i < s->n_nodes && !s->failed[0]; i++) {
 			if (!belongs(s, s->nodes[i]))
 				continue;
-			/* The entries that it applied were compared with those of all others. */
+			/* check_fate() has verified that all nodes apply the same entries. */
 			if (p->index > s->nodes[i]->applied ||
 			    !check_is_fate(s, p))
 				sim_unkept(s, "'%s' of %u, acknowledged at %llu, is not on %u",
@@ -474,7 +474,7 @@ static void await_decision(struct sim *s, const struct sim_prop *p)
 	}
 }
 
-/* A node that got the change in a snapshot cannot tell its outcome. */
+/* Has @c taken effect? A node that got the change in a snapshot cannot report the outcome. */
 static bool is_in_force(const struct sim *s, const struct raft_change *c)
 {
 	const struct raft_member *m = check_member(&s->seen->conf, c->item[0].m.id);
@@ -515,7 +515,7 @@ static bool is_allowed(const struct sim *s, const struct raft_change *c, u32 tar
 	return true;
 }
 
-/* Proposals that are not decided yet, of all nodes. */
+/* Count the pending proposals of all nodes. */
 static u64 backlog(const struct sim *s)
 {
 	u64 n = 0;
@@ -527,8 +527,8 @@ static u64 backlog(const struct sim *s)
 }
 
 /*
- * Ask again as long as the answer is "later".  A node that is added again may still have an old
- * request for another change.  That one can come first, and forbid this one.
+ * Retry the change @c, or a transfer to @target, until it succeeds. Give up if it becomes invalid:
+ * a re-added node may still have an old request for a conflicting change, which can commit first.
  */
 static bool must_succeed(struct fuzz *f, const struct raft_change *c,
 			 u32 target)
@@ -582,7 +582,7 @@ static bool change(struct fuzz *f, enum raft_change_op op, u32 id)
 }
 
 /**
- * fuzz_must_add() - a node becomes a voter
+ * fuzz_must_add() - make a node a voter, and require success
  * @f: fuzzer
  * @n: node
  *
@@ -598,13 +598,13 @@ void fuzz_must_add(struct fuzz *f, struct sim_node *n)
 }
 
 /**
- * fuzz_must_remove() - a voter is removed
+ * fuzz_must_remove() - remove a voter, and require success
  * @f: fuzzer
- * @k: its place in the list of voters, if it can go
+ * @k: position in the node list at which to start looking for a removable voter
  *
- * A full voter can go if there are not too many witnesses after that.
+ * A full voter is removable only if at most half of the remaining voters are witnesses.
  *
- * Return: the node, NULL if none can go.
+ * Return: the removed node, or NULL if no voter is removable.
  */
 struct sim_node *fuzz_must_remove(struct fuzz *f, u32 k)
 {
@@ -620,13 +620,13 @@ struct sim_node *fuzz_must_remove(struct fuzz *f, u32 k)
 	return NULL;
 }
 
-/* Every node becomes a member, one is removed, and one is told to lead. */
+/* Make every node a voter, remove one, and transfer leadership. */
 static void must_change(struct fuzz *f)
 {
 	struct sim *s = f->s;
 	u32 i, n, lean = 0, pass, k = (u32)fuzz_random(f, s->n_nodes);
 
-	/* A node that was removed in the middle of a request goes on asking. */
+	/* Use several passes: a re-added node may resend an old request that removes a voter. */
 	for (pass = 0; pass < 3 && !s->failed[0]; pass++)
 		for (i = 0; i < s->n_nodes && !s->failed[0]; i++)
 			if (!votes(s, s->nodes[i]))
@@ -691,7 +691,7 @@ static void must_work_with_few(struct fuzz *f)
 }
 
 /**
- * fuzz_recover() - all faults end, all nodes are up, and it must work
+ * fuzz_recover() - end all faults, boot all nodes, and require the group to work
  * @f: fuzzer
  */
 void fuzz_recover(struct fuzz *f)
@@ -703,12 +703,12 @@ void fuzz_recover(struct fuzz *f)
 }
 
 /**
- * fuzz_liveness() - faults end: elect, commit, agree, change
+ * fuzz_liveness() - end all faults, and require elections, commits and changes to work
  * @f: fuzzer
  *
- * Some lives begin with as few voters as possible, before all nodes are up.  Not while a change of
- * the members may be under way, because the set of voters is not known then.  A node that lost its
- * disk, or a part of it, needs a majority of others.  Without one it may wait for ever.
+ * Some runs first bring back only a bare majority. This is skipped if a membership change may be
+ * pending, because the voters are then unknown. It is also skipped if a voter has lost data,
+ * because that voter needs a majority of other nodes to recover.
  */
 void fuzz_liveness(struct fuzz *f)
 {

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_long.c - one cluster that lives for very long.
+ * fuzz_long.c - mode "long": one cluster goes through many cycles of faults and recovery.
  *
- * Its life has many ages.  In each one anything may happen.  Then all faults end, the group must
- * work, and one node is replaced by another.  So more nodes propose than the core can remember.
- * Logs, and the table of their memory, wrap around many times.  A node that was away for long finds
- * that everything has changed.
- *
- * Owns the set of nodes that are there.
+ * Each cycle runs random actions, ends all faults, requires the group to work, and replaces one
+ * node. As a result, more nodes propose than the core has dedup records for. Logs and their extent
+ * tables wrap around many times, and former members return with very stale state.
  */
 #include "fuzz.h"
 
-#define EXTENTS	4U		/* of the table: a log needs no more than two */
+#define EXTENTS	4U		/* size of the extent table; a log needs at most two */
 
 static u32 voters(const struct sim *s)
 {
@@ -22,7 +19,7 @@ static u32 voters(const struct sim *s)
 	return n;
 }
 
-/* The node is switched off, or stands still until it is back. */
+/* Remove a voter, and keep it crashed or suspended until it is brought back. */
 static void leave(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -50,7 +47,7 @@ static bool is_away(const struct sim *s, const struct sim_node *n)
 	return true;
 }
 
-/* A node that was away, or a new one while there are unused ids. */
+/* Pick a replacement node: usually a new one while unused ids remain, else a former member. */
 static struct sim_node *newcomer(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -80,7 +77,7 @@ static struct sim_node *newcomer(struct fuzz *f)
 static void come(struct fuzz *f)
 {
 	struct sim *s = f->s;
-	/* In the end all nodes become members. */
+	/* The liveness phase makes every node a member, so stay within RAFT_MAX_NODES. */
 	struct sim_node *n = s->n_nodes < RAFT_MAX_NODES ? newcomer(f) : NULL;
 
 	if (!n)
@@ -97,7 +94,7 @@ static void come(struct fuzz *f)
 		fuzz_must_add(f, n);
 }
 
-/* Logs must wrap around, so much more is written in good times than in bad ones. */
+/* Write many commands while there are no faults, so that the logs wrap around. */
 static void work(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -111,7 +108,7 @@ static void work(struct fuzz *f)
 }
 
 /**
- * fuzz_long() - one cluster, for very long
+ * fuzz_long() - run one cluster through many cycles of faults and recovery
  * @f: fuzzer
  * @max: number of actions, at most
  */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_member.c - random changes of the members.
+ * fuzz_member.c - random membership changes.
  *
- * Some make no sense: to remove a node that is no member, to add a voter, to demote the last voter,
- * or to ask a node that knows no leader.  The core must refuse them.
+ * Some requests are deliberately invalid: they remove a non-member, add an existing voter, demote
+ * the last voter, or go to a node that knows no leader. The core must refuse them.
  */
 #include "fuzz.h"
 
@@ -12,7 +12,7 @@ static u32 any_id(struct fuzz *f)
 	return f->s->nodes[fuzz_random(f, f->s->n_nodes)]->id;
 }
 
-/* Operators mostly ask for changes that make sense with the last committed members. */
+/* Pick an operation that suits the role of node @id in the committed configuration. */
 static enum raft_change_op sensible(struct fuzz *f, u32 id)
 {
 	const struct raft_member *m = check_member(&f->s->seen->conf, id);
@@ -34,7 +34,7 @@ static enum raft_change_op sensible(struct fuzz *f, u32 id)
  * fuzz_is_lean() - may a node lack commands?
  * @n: node
  *
- * Return: true if it is a witness, or was to be one since its disk was last wiped.
+ * Return: true if it has been a witness, or was proposed as one, since its disk was last wiped.
  */
 bool fuzz_is_lean(const struct sim_node *n)
 {
@@ -86,7 +86,7 @@ static bool unwise(const struct raft_change_item *it)
 }
 
 /**
- * fuzz_change() - an operator asks for a change of the members
+ * fuzz_change() - request a random membership change
  * @f: fuzzer
  * @n: node that is asked
  */
@@ -116,7 +116,7 @@ void fuzz_change(struct fuzz *f, struct sim_node *n)
 			c.item[0].op = RAFT_OP_JOIN;
 	}
 	c.force = fuzz_percent(f, 50);
-	/* Operators mostly ask a node that can do it. */
+	/* Send most requests to the leader. */
 	if (fuzz_percent(f, 60))
 		for (i = 0; i < f->s->n_nodes; i++)
 			if (sim_alive(f->s->nodes[i]) &&
@@ -138,7 +138,7 @@ static void decode(const struct raft_entry *e, u64 index,
  * fuzz_log_config() - the configuration that a node follows, or would after a boot
  * @s: simulation
  * @n: node, running or not
- * @c: filled; no members if it has none
+ * @c: result; empty if the node has no configuration
  */
 void fuzz_log_config(const struct sim *s, const struct sim_node *n,
 		     struct raft_membership *c)
@@ -170,7 +170,7 @@ static bool in_half(const struct raft_member *m, bool old)
 		     !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
 }
 
-/* Would a majority still have all entries that it ever had, with the commands? */
+/* If @n lost its disk, would a majority of the @old or new voters still have all their data? */
 static bool half_stays(const struct sim *s, const struct raft_membership *c,
 		       bool old, const struct sim_node *n)
 {
@@ -198,7 +198,7 @@ static bool stays(const struct sim *s, const struct raft_membership *c,
 }
 
 /**
- * fuzz_is_whole() - in every configuration, does a majority have all entries that it ever had?
+ * fuzz_is_whole() - does every configuration in use have a majority without data loss?
  * @s: simulation
  * @n: a node that counts as damaged, or NULL
  *
@@ -223,12 +223,12 @@ bool fuzz_is_whole(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * fuzz_may_lose() - may a node lose its disk and start with its first configuration?
+ * fuzz_may_lose() - may a node lose its disk and restart with its initial configuration?
  * @s: simulation
  * @n: node
  *
- * There must be a majority of other nodes with their disks (Documentation/internals/core.rst,
- * "Lost logs").
+ * The other nodes with intact disks must form a majority (Documentation/internals/core.rst, "Lost
+ * logs").
  *
  * Return: true if so.
  */
@@ -252,11 +252,11 @@ static bool wanted(const struct sim *s, u32 id)
 		fuzz_log_config(s, s->nodes[i], &c);
 		if (c.index > s->seen->conf.index && check_member(&c, id))
 			return true;
-		/* An abort that is not committed hides a configuration that may still count. */
+		/* An aborted configuration may still count until the abort is committed. */
 		if (c.index > 1 && c.index <= s->nodes[i]->seen->log.n &&
 		    s->nodes[i]->seen->log.conf[c.index - 2] > s->seen->conf.index)
 			return true;
-		/* A joint change that waits is in no log yet, and may count on the node. */
+		/* A joint change that awaits catch-up is in no log yet, but may add the node. */
 		if (s->nodes[i]->running && s->nodes[i]->st.catching_up)
 			return true;
 	}
@@ -264,7 +264,7 @@ static bool wanted(const struct sim *s, u32 id)
 }
 
 /**
- * fuzz_replace() - a node that was removed loses its disk and comes back blank
+ * fuzz_replace() - wipe a removed node and restart it blank
  * @f: fuzzer
  * @n: node; nothing happens if it is a member
  */

@@ -2,10 +2,10 @@
 /*
  * fuzz_slips.c - random runs in which an operator makes mistakes.
  *
- * The operator wipes a majority, leaves a log from an earlier cluster, edits the list of members on
- * one node, restores an old copy of a disk, or sets a clock ahead. In the end all nodes hear each
- * other again. Then there must be one history with every entry that any node knows to be committed,
- * or else an alarm.
+ * The operator wipes a majority, leaves a log from an earlier cluster, edits the member list on one
+ * node, restores an old copy of a disk, or sets a clock ahead. Finally all links are restored. Then
+ * either a single history contains every entry that any node knows to be committed, or there must
+ * be an alarm.
  *
  * Some mistakes must be harmless, and leave all the usual checks on: a clock that is ahead, and
  * wiped disks as long as the rules of core/bootstrap.c prevent a second group.
@@ -94,7 +94,7 @@ static void wipe_many(struct slips *x, struct sim_node *spared)
 			wipe(x, n);
 }
 
-/* The cluster is installed again, and @n will get its old log back. */
+/* Reinstall the cluster from scratch, but keep a copy of the old disk of @n. */
 static void reinstall(struct slips *x, struct sim_node *n)
 {
 	u32 i;
@@ -126,7 +126,7 @@ static void foreign_log(struct slips *x, struct sim_node *n)
 	restore(x, n);
 }
 
-/* The module refuses another list for an existing log, so the node gets a new log. */
+/* The module refuses a different member list for an existing log, so wipe the node first. */
 static void edit_list(struct slips *x, struct sim_node *n)
 {
 	wipe(x, n);
@@ -212,7 +212,7 @@ static bool has_alarm(const struct sim_node *n)
 	return n->st.alarm.kind;
 }
 
-/* @leader has been in office for a while, so each member has either caught up or been refused. */
+/* @leader has been stable for a while, so each member has either caught up or been refused. */
 static void judge_members(struct slips *x, const struct sim_node *leader)
 {
 	struct sim *s = x->s;
@@ -234,7 +234,7 @@ static void judge_members(struct slips *x, const struct sim_node *leader)
 	}
 }
 
-/* Without a stable leader, some node must say why: by an alarm, or by waiting for readmission. */
+/* Final check. If there is no leader, an alarm or a node awaiting readmission must explain it. */
 static void judge(struct slips *x)
 {
 	u64 led[SIM_MAX_ID + 1] = { 0 };
@@ -261,7 +261,7 @@ static void judge(struct slips *x)
 	s->count->alarms += alarm;
 }
 
-/* A life with at most @max actions, and its own verdict. */
+/* Run at most @max actions. This mode has its own final check instead of fuzz_liveness(). */
 void fuzz_slips(struct fuzz *f, u32 max)
 {
 	struct slips x = { .f = f, .s = f->s };
@@ -269,7 +269,7 @@ void fuzz_slips(struct fuzz *f, u32 max)
 	struct sim_node *n;
 	u32 i;
 
-	/* Clients of two histories see no linearizable order. */
+	/* Linearizability cannot hold once the log has forked, so do not check it. */
 	history_free(s->history);
 	s->history = NULL;
 	set_up(&x);

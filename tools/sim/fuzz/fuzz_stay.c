@@ -1,30 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_stay.c - faults that stay, while writes must go on.
+ * fuzz_stay.c - mode "stay": the group must serve clients despite permanent faults.
  *
- * Some nodes are dead, hang, or hear only some of the others, and stay so.  A majority is whole:
- * its nodes run, their disks work, and they all hear each other.  So there must be a leader that
- * is not replaced again and again.  Where it is heard, writes and reads must be answered.
+ * Some nodes stay dead, hung or partly connected. A majority is healthy ("whole" in the code): its
+ * nodes run, their disks work, and they are fully connected. So the group must have a stable
+ * leader, and writes and reads must complete on nodes connected to that leader.
  *
- * Owns the promises that hold in the meantime.  It does not say which node leads: a node outside
- * the whole majority may, if it reaches enough others.
+ * The leader need not belong to the healthy majority, as long as it reaches enough other nodes.
  */
 #include "fuzz.h"
 
 #define MS		1000000ULL
 #define FOR_EVER	(U64_MAX / 2)
 
-/* All in election time-outs. */
-#define FIRST		40	/* until the first answer after something broke */
-#define CALM		20	/* and then until nothing changes any more */
-#define NEXT		10	/* until each later answer */
+/* Time limits, in election timeouts. */
+#define FIRST		40	/* for the first request after a fault */
+#define CALM		20	/* for the leadership to settle after that request */
+#define NEXT		10	/* for each later request */
 
-/* Faults of a node outside the whole majority. */
+/* Faults of a node outside the healthy majority. */
 enum trouble {
 	NONE,			/* only its links may fail */
 	DEAD,
-	STOPPED,		/* its thread, or the machine */
-	HANGING,		/* its disk */
+	STOPPED,		/* its thread is paused, or its machine suspended */
+	HANGING,		/* its disk is stalled */
 	DEAF,
 	MUTE,
 	SEES_ONE,
@@ -37,8 +36,8 @@ struct stay {
 	struct fuzz *f;
 	bool fitness;			/* nodes report their fitness */
 	enum trouble has[SIM_MAX_ID + 1];
-	bool whole[SIM_MAX_ID + 1];	/* belongs to the whole majority */
-	bool damaged[SIM_MAX_ID + 1];	/* may be damaged in this life; a minority */
+	bool whole[SIM_MAX_ID + 1];	/* belongs to the healthy majority */
+	bool damaged[SIM_MAX_ID + 1];	/* the minority whose disks may get corrupted */
 	struct sim_prop *write[SIM_MAX_ID + 1];
 	struct sim_prop *read[SIM_MAX_ID + 1];
 };
@@ -77,7 +76,7 @@ static void setup(struct stay *st)
 		sim_boot(s, s->nodes[i], false);
 }
 
-/* Choose the whole majority, mostly as small as possible. */
+/* Choose the healthy majority, usually as small as possible. */
 static void choose_whole(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -110,7 +109,7 @@ static void cut(struct sim *s, u32 from, u32 to)
 	sim_link(s, from, to, false);
 }
 
-/* Links between whole nodes never fail.  Others may fail in one direction only. */
+/* Cut random links, some in one direction only, but never between two healthy nodes. */
 static void break_links(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -196,7 +195,7 @@ static void trouble(struct stay *st, struct sim_node *n)
 	}
 }
 
-/* The last faults end, and others begin. */
+/* End the current faults and inject new ones. */
 static void another_trouble(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -224,7 +223,7 @@ static bool are_linked(const struct sim *s, u32 a, u32 b)
 	return !s->net.cut[a][b] && !s->net.cut[b][a];
 }
 
-/* Could the leader hand over to a whole node that can talk to this one? */
+/* Could leader @l transfer leadership to a healthy node that can reach @n? */
 static bool has_other_source(const struct stay *st, const struct sim_node *n,
 			     const struct sim_node *l)
 {
@@ -240,7 +239,7 @@ static bool has_other_source(const struct stay *st, const struct sim_node *n,
 	return false;
 }
 
-/* Do the leader and the node of a client hear each other, and can that node be kept up to date? */
+/* Must leader @l serve clients on @n? Only if @n is connected to it and can be kept up to date. */
 static bool is_served(const struct stay *st, const struct sim_node *n,
 		      const struct sim_node *l)
 {
@@ -256,7 +255,7 @@ static bool is_answered(const struct sim_prop *p)
 	return p->outcome == SCN_COMMITTED;
 }
 
-/* Is there a leader, and have all nodes that hear each other with it their answers? */
+/* Is there a leader, and has every node that it must serve completed its read and write? */
 static bool all_served(const struct stay *st)
 {
 	const struct sim *s = st->f->s;
@@ -274,7 +273,7 @@ static bool all_served(const struct stay *st)
 	return true;
 }
 
-/* Clients everywhere write and read. */
+/* Write and read on every node, and require answers within @patience election timeouts. */
 static void must_serve(struct stay *st, u64 patience)
 {
 	struct sim *s = st->f->s;
@@ -310,7 +309,7 @@ static u64 highest_term(const struct stay *st)
 	return term;
 }
 
-/* Each node may be tried once, and may give the lead back to a preferred one. */
+/* Allow two elections per node: each may lead once, and then hand over to a preferred node. */
 static void must_be_calm(struct stay *st, u64 term)
 {
 	struct sim *s = st->f->s;
@@ -351,9 +350,9 @@ static void snapshots(struct stay *st)
 }
 
 /**
- * fuzz_stay() - faults that stay, one after the other
+ * fuzz_stay() - run several rounds of permanent faults
  * @f: fuzzer
- * @max: number of faults, at most
+ * @max: maximum number of rounds
  */
 void fuzz_stay(struct fuzz *f, u32 max)
 {

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_total.c - totals of a run of the fuzzer.
+ * fuzz_total.c - the fuzzer's coverage counters.
  *
- * Owns the list of totals that must not be 0.  A run without a crash, a read or a snapshot has not
- * tested them, and no seed fails because of that.
+ * Some counters must not be 0. If the fuzzer stopped producing crashes, reads or snapshots, every
+ * seed would still pass, so this file checks the coverage separately.
  */
 #include "fuzz.h"
 
-/* With so many seeds, everything that is not rare must have happened. */
+/* Coverage is checked only for runs with at least this many seeds. */
 #define ENOUGH	1000
 
 struct total {
-	const char *name;	/* name of the total; NULL: the line ends */
+	const char *name;	/* label, or NULL to end an output line */
 	size_t at;		/* its offset in struct sim_count */
-	u32 modes;		/* modes that must have it: 1 << enum sim_mode */
+	u32 modes;		/* modes in which it must not be 0, as a bit mask */
 };
 
 #define SLIPS		(1U << SIM_SLIPS)
@@ -58,7 +58,7 @@ static const struct total totals[] = {
 	TOTAL("disks lost", wipes, LIFE),
 	TOTAL("logs damaged", damaged, LIFE),
 	TOTAL("states forgotten", forgot, LIFE),
-	TOTAL("snapshots damaged", rotten, ALL & ~STAY),	/* 1000 of those may have none */
+	TOTAL("snapshots damaged", rotten, ALL & ~STAY),	/* too rare in mode "stay" */
 	TOTAL("of them mended", mended, LIFE),
 	LINE_ENDS,
 	TOTAL("reads", reads, ALL),
@@ -111,13 +111,13 @@ void fuzz_print_totals(const struct sim_count *c)
 }
 
 /**
- * fuzz_lacks_subject() - is a total 0 that must not be?
+ * fuzz_lacks_subject() - is a required coverage counter 0?
  * @c: totals of a run
  * @modes: modes of the run, 1 << enum sim_mode
  *
- * Prints the name of each one.
+ * Prints the name of each such counter.
  *
- * Return: true if so.  Never for a short run, which may lack anything by chance.
+ * Return: true if so. Always false for a short run, which may miss any event by chance.
  */
 bool fuzz_lacks_subject(const struct sim_count *c, u32 modes)
 {

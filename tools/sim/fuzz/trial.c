@@ -60,7 +60,7 @@ static void impair(struct sim *s, const struct trial *t)
 		if (t->unplugged)
 			sim_isolate(s, id);
 	}
-	/* The leader has given up an unplugged node by then. */
+	/* Wait until the leader treats unplugged nodes as unreachable. */
 	sim_run(s, s->now + 2 * s->cfg.election_timeout);
 }
 

@@ -14,7 +14,7 @@ struct trial {
 	u64 seed;
 	u32 nodes;
 	bool sealed;		/* The group has a key. */
-	u64 first_round_trip;	/* Until the route changes, in the middle of the warm-up. */
+	u64 first_round_trip;	/* Round trip in the first half of the warm-up, if not 0. */
 	u64 round_trip;
 	u64 disk;		/* Duration of a write. */
 
@@ -23,7 +23,7 @@ struct trial {
 	u32 size;		/* Bytes of a command; 0 for reads. */
 	u32 rounds;		/* Length of the warm-up and of the measurement, in commits. */
 
-	u32 sick;		/* The following faults affect so many of the last nodes. */
+	u32 sick;		/* The faults below affect the last @sick nodes. */
 	bool unplugged;
 	struct sim_line line;
 	u64 slow_disk;		/* Added to each write. */
