@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * cond.c - conditions of scenarios: is one true, and what is the case if not?
+ * cond.c - evaluates scenario conditions, and describes the actual state for error messages.
  *
- * Looks and never changes anything.  If a node does not run, every condition on it is false, even
- * an inequality.
+ * Evaluation has no side effects. Every condition on a stopped node is false, even an inequality.
  */
 #include <stdlib.h>
 
@@ -11,7 +10,7 @@
 
 typedef unsigned long long ull;
 
-/* Text that grows up to its room and then ends in dots. */
+/* A fixed-size text buffer. On overflow the text is cut and ends in "...". */
 struct text {
 	char *at;
 	size_t size;
@@ -255,8 +254,8 @@ static bool same_log(const struct sim_node *a, const struct sim_node *b)
 }
 
 /*
- * The members of the cluster, as far as they can be known: those of the configuration in force at
- * the leader of the latest term.  Without a leader: at the node with the latest log.
+ * The best known membership: the configuration of the leader with the highest term or, if there is
+ * no leader, of the node with the most up-to-date log.
  */
 static const struct raft_membership *members(const struct sim *s)
 {
@@ -329,7 +328,7 @@ static bool cond_failed(struct sim *s, const struct scn_cond *c,
  * sim_cond() - does a condition hold now?
  * @s: simulation
  * @c: condition
- * @got: filled with what is the case
+ * @got: filled with a description of the actual state
  * @size: bytes of @got
  *
  * Return: true if it holds.

@@ -19,9 +19,9 @@ static const struct network {
 	const char *name;
 	u32 interface_mbit;
 	u32 round_trip_us;
-	u32 line_mbit;		/* of the leader's uplink; 0 for none */
+	u32 line_mbit;		/* bottleneck at the leader's uplink; 0 for none */
 	u32 queue_kib;
-	bool ports;		/* each follower has such a line, and the leader has none */
+	bool ports;		/* the bottleneck is at each follower instead */
 	u32 loss_ppm;
 	u32 disk_us;		/* 0 for SIM_DELAY */
 } networks[] = {
@@ -44,7 +44,7 @@ static const struct network {
 /* One row of the table. */
 struct row {
 	const struct network *net;
-	double overhead;	/* the most bytes sent for a useful byte, in any column */
+	double overhead;	/* worst ratio of sent to useful bytes in the row */
 	bool failed;
 };
 
@@ -138,7 +138,10 @@ static void commit_up_to(struct sim *s, u32 size, u64 index, u64 last)
 		 sim_next(s, GIVE_UP));
 }
 
-/* The first quarter is a warm-up, unless half a command would distort the result. */
+/*
+ * Measure commit throughput. The first quarter is a warm-up, unless there are so few commands that
+ * a partly sent one would distort the result.
+ */
 static double commits(struct row *row, u32 size)
 {
 	u64 count = min_t(u64, volume(row->net) / size, 40000), start, done;
@@ -233,8 +236,8 @@ static double tcp(const struct network *net, u32 flows)
 }
 
 /*
- * The rate that a running TCP transfer to a follower keeps while that follower is catching up. Any
- * line is the follower's here: TCP alone could fill the leader's queue until the leader is deposed.
+ * Measure a TCP transfer that competes with a follower's catch-up. The bottleneck is moved to the
+ * follower, because TCP alone could fill the leader's queue until the leader is deposed.
  */
 static double tcp_beside(struct row *row)
 {

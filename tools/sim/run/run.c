@@ -2,7 +2,7 @@
 /*
  * run.c - raft-sim run: a scenario drives a simulated cluster.
  *
- * Owns the meaning of the directives on the simulator: Documentation/internals/simulator.rst.
+ * Executes the directives that Documentation/internals/simulator.rst describes.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@ struct run {
 	const struct scn_dir *d;
 	char error[768];
 	bool seeded;		/* the command line gave a seed */
-	bool heartbeat;		/* the scenario gave one */
+	bool heartbeat;		/* the scenario set the heartbeat interval */
 };
 
 __attribute__((format(printf, 2, 3)))
@@ -31,7 +31,7 @@ static bool error(struct run *r, const char *fmt, ...)
 	return false;
 }
 
-/* A node that the scenario has named before. */
+/* Look up a node, and report an error if the scenario has not declared it. */
 static struct sim_node *known(struct run *r, u32 id)
 {
 	struct sim_node *n = r->s->by_id[id];
@@ -91,7 +91,7 @@ static bool do_option(struct run *r)
 		sim_node(r->s, r->d->id)->priority = (u32)value;
 		return true;
 	}
-	/* If a scenario gives only one of the two, their proportion stays. */
+	/* Shorten a default heartbeat that is too long for the new election timeout. */
 	if (r->d->option == SCN_OPT_HEARTBEAT)
 		r->heartbeat = true;
 	if (r->d->option == SCN_OPT_ELECTION_TIMEOUT && !r->heartbeat &&
@@ -115,7 +115,7 @@ static bool do_set(struct run *r)
 	       error(r, "expected settings that go together");
 }
 
-/* If the term is below that of the last entry, it is raised. */
+/* Raise the stored term to at least the term of the last entry. */
 static void raise_term(struct sim_disk *d)
 {
 	u64 last = d->n ? d->e[d->n - 1].term : 0;
@@ -252,7 +252,7 @@ static bool do_member(struct run *r)
 		if (change.item[i].op == RAFT_OP_ABORT)
 			continue;
 		sim_node(r->s, m->id);
-		/* The line number makes each address a different one. */
+		/* Use the line number to make each address unique. */
 		m->addr[0] = (u8)m->id;
 		m->addr[1] = (u8)d->line;
 	}
@@ -429,7 +429,7 @@ static bool do_year(struct run *r)
 	return n;
 }
 
-/* A running node, whose core can be asked at once. */
+/* Look up a node, and report an error if it is stopped, failed or paused. */
 static struct sim_node *awake(struct run *r, u32 id)
 {
 	struct sim_node *n = running(r, id);
@@ -441,7 +441,7 @@ static struct sim_node *awake(struct run *r, u32 id)
 	return NULL;
 }
 
-/* If there is such a snapshot already, or none may be taken yet, nothing happens. */
+/* It is not an error if the snapshot already exists, or cannot be taken yet. */
 static bool do_snapshot(struct run *r)
 {
 	struct sim_node *n = awake(r, r->d->id);
@@ -562,7 +562,6 @@ static bool do_link(struct run *r)
 	return true;
 }
 
-/* A request that does not exist yet is not decided. */
 static bool (*const todo[])(struct run *r) = {
 	[SCN_SEED] = do_seed,
 	[SCN_NODES] = do_members,
@@ -665,10 +664,10 @@ static bool run_loaded(struct run *r, const char *file, const struct sim_how *ho
 
 /**
  * sim_run_file() - run one scenario
- * @file: its name
+ * @file: path of the scenario
  * @how: how to run it
  *
- * Return: 0 if everything holds that it expects, else 1.
+ * Return: 0 if the scenario passes, else 1.
  */
 int sim_run_file(const char *file, const struct sim_how *how)
 {

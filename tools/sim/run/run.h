@@ -12,11 +12,11 @@ bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size);
 
 /* How to run a scenario. */
 struct sim_how {
-	u64 seed;		/* instead of the file's, 0: the file's */
+	u64 seed;		/* overrides the scenario's seed, unless 0 */
 	u64 window;		/* as in struct sim */
 	bool trace;
 	bool quiet;		/* print nothing at all */
-	const char *html;	/* a page about it, or NULL */
+	const char *html;	/* path of the HTML page to write, or NULL */
 };
 
 /* run.c, links.c: the commands */
