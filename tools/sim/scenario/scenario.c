@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * scenario.c - the directives of the scenario language, line by line.
+ * scenario.c - parses a scenario into directives, line by line.
  *
- * A table of words, one function each.  A function eats its line from left to
- * right and leaves the first thing that it did not expect as the error.
+ * A table maps each keyword to a function. The function consumes the line from left to right, and
+ * reports the first unexpected word as the error.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -51,7 +51,6 @@ static bool dir_learners(struct parse *p, struct scn_dir *d)
 	return parse_ids(p, &d->ids);
 }
 
-/* Which of the nodes are witnesses. */
 static bool dir_witnesses(struct parse *p, struct scn_dir *d)
 {
 	if (p->witnesses)
@@ -111,7 +110,7 @@ static bool option_priority(struct parse *p, struct scn_dir *d)
 			   (unsigned long long)d->value);
 }
 
-/* A key and its value; of the ones that a node may change by itself if @one. */
+/* Parse KEY VALUE. @one is true for "set" (one node), false for "option" (all nodes). */
 static bool option_value(struct parse *p, struct scn_dir *d, bool one)
 {
 	static const struct {
@@ -459,7 +458,7 @@ static struct scn_dir *new_dir(struct scenario *s)
 	return dir;
 }
 
-/* Is the n-th word of a line, from 0, this one? */
+/* Is @word the @n-th word of @line, counting from 0? */
 static bool word_is(const char *line, size_t len, u32 n, const char *word)
 {
 	const char *end = line + len;
@@ -478,8 +477,8 @@ static bool word_is(const char *line, size_t len, u32 n, const char *word)
 }
 
 /*
- * "A->B" and ">=3" are written without blanks as well, where an arrow or a
- * comparison may stand: the text of a command is left alone.
+ * Put spaces around arrows and comparison operators, so that "A->B" and ">=3" split into words.
+ * Lines that contain the text of a command are copied unchanged.
  */
 static void spread(const char *line, size_t len, char *out)
 {
@@ -581,7 +580,7 @@ static const struct scn_dir *find_dir(const struct parse *p, enum scn_op op)
 	return NULL;
 }
 
-/* A witness is one of the voters, and half of them may be. */
+/* Witnesses must be voters, and at most half of the voters may be witnesses. */
 static bool check_witnesses(struct parse *p)
 {
 	const struct scn_dir *nodes = find_dir(p, SCN_NODES);
@@ -604,7 +603,7 @@ static bool check_witnesses(struct parse *p)
 	return true;
 }
 
-/* A learner is not a voter, and both together must fit a configuration. */
+/* No node may be both learner and voter, and all members must fit into one configuration. */
 static bool check_members(struct parse *p)
 {
 	const struct scn_dir *learners = find_dir(p, SCN_LEARNERS);
@@ -631,11 +630,11 @@ static bool check_members(struct parse *p)
 
 /**
  * scenario_parse() - read a scenario from memory
- * @s: result; scenario_free() it, also after a failure
+ * @s: result; free it with scenario_free(), even after a failure
  * @file: name for messages, kept by reference
  * @text: the whole file
  *
- * Return: 0, -EINVAL with @s->error set.
+ * Return: 0, or -EINVAL with @s->error set.
  */
 int scenario_parse(struct scenario *s, const char *file, const char *text)
 {
@@ -659,11 +658,10 @@ int scenario_parse(struct scenario *s, const char *file, const char *text)
 
 /**
  * scenario_load() - read a scenario from a file
- * @s: result; scenario_free() it, also after a failure
- * @file: its name, kept by reference
+ * @s: result; free it with scenario_free(), even after a failure
+ * @file: path, kept by reference
  *
- * Return: 0, or as scenario_parse(), or the errno of reading it with @s->error
- * set.
+ * Return: 0, or a negative errno with @s->error set if the file cannot be read or parsed.
  */
 int scenario_load(struct scenario *s, const char *file)
 {
@@ -696,7 +694,7 @@ int scenario_load(struct scenario *s, const char *file)
 }
 
 /**
- * scenario_free() - give back what a scenario holds
+ * scenario_free() - free the memory of a scenario
  * @s: scenario, parsed or not
  */
 void scenario_free(struct scenario *s)

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * scenario.h - the scenario language: a text file into an array of directives.
+ * scenario.h - the scenario parser, which turns a text file into an array of directives.
  *
- * Owns the words, numbers and syntax of a scenario and the errors with file and
- * line.  Knows nothing of who runs it: tools/sim (pure core, virtual time) and
- * tools/lab/run (the real module) both walk the same array.
+ * The parser checks the syntax and reports errors with file and line. Two runners execute the same
+ * array: tools/sim (pure core, virtual time) and tools/lab/run (the real module).
  *
- * Documentation/internals/simulator.rst has the language itself.
+ * Documentation/internals/simulator.rst describes the language.
  */
 #ifndef _SCENARIO_H
 #define _SCENARIO_H
@@ -14,18 +13,19 @@
 #include "core/raft_core.h"
 #include "raft_env.h"
 
-#define SCN_MAX_IDS	64	/* nodes named in one list, largest node id */
+#define SCN_MAX_IDS	64	/* longest node list, and largest node id */
 #define SCN_MAX_GROUPS	16	/* sides of one partition */
 #define SCN_MAX_ENTRIES	65536	/* entries of one preset or expected log */
-#define SCN_ELECTION_TIMEOUT	300000000ULL	/* ns, unless an option says so */
-#define SCN_HEARTBEAT		30000000ULL	/* ns, likewise */
-#define SCN_MAX_COUNT	100000	/* count= of a propose, drop or hold */
+#define SCN_ELECTION_TIMEOUT	300000000ULL	/* default, in ns */
+#define SCN_HEARTBEAT		30000000ULL	/* default, in ns */
+#define SCN_MAX_COUNT	100000	/* largest count= of a propose, drop or hold */
 
+/* Directives. Each comment lists the fields of struct scn_dir that the directive uses. */
 enum scn_op {
 	SCN_SEED = 1,		/* value */
 	SCN_NODES,		/* ids */
 	SCN_LEARNERS,		/* ids */
-	SCN_WITNESSES,		/* ids; of nodes */
+	SCN_WITNESSES,		/* ids, a subset of the voters */
 	SCN_OPTION,		/* option, value */
 	SCN_LOG,		/* id, terms */
 	SCN_TERM,		/* id, value, vote or 0 */
@@ -41,8 +41,8 @@ enum scn_op {
 	SCN_PARTITION,		/* groups, n_groups */
 	SCN_HEAL,
 	SCN_NET,		/* net */
-	SCN_DROP,		/* msg, id -> id2 or 0 0, count or 0 (no limit) */
-	SCN_HOLD,		/* like drop, and name */
+	SCN_DROP,		/* msg, id and id2 (0: any), count (0: no limit) */
+	SCN_HOLD,		/* as SCN_DROP, plus name */
 	SCN_RELEASE,		/* name */
 	SCN_REPLAY,		/* name */
 	SCN_CRASH,		/* id, torn */
@@ -50,12 +50,12 @@ enum scn_op {
 	SCN_WIPE,		/* id */
 	SCN_PAUSE,		/* id */
 	SCN_RESUME,		/* id */
-	SCN_DISK,		/* id, disk, time (stall), value (corrupt; 0: the hard state) */
+	SCN_DISK,		/* id, disk; time (stall); damage, value (corrupt) */
 	SCN_EXPECT,		/* cond */
 	SCN_READ,		/* id, name or NULL, lease */
 	SCN_MEMBER,		/* id, change, name or NULL */
-	SCN_TRANSFER,		/* id, id2 or 0 (the best), name or NULL */
-	SCN_SNAPSHOT,		/* id, value: index, 0: what is applied; size or 0 */
+	SCN_TRANSFER,		/* id, id2 (0: best successor), name or NULL */
+	SCN_SNAPSHOT,		/* id, value (index; 0: last applied), size or 0 */
 	SCN_COMPACT,		/* id, value */
 	SCN_SET,		/* id, option, value */
 	SCN_BEHIND,		/* id, time */
@@ -67,6 +67,7 @@ enum scn_op {
 	SCN_RELEASED,		/* ids */
 };
 
+/* Options. The comments describe their values. */
 enum scn_option {
 	SCN_OPT_ELECTION_TIMEOUT = 1,	/* ns */
 	SCN_OPT_HEARTBEAT,		/* ns */
@@ -89,17 +90,18 @@ enum scn_disk {
 	SCN_DISK_ERROR,
 	SCN_DISK_FULL,
 	SCN_DISK_CORRUPT,
-	SCN_DISK_ROOM,		/* value: small entries that the log can have; size: its reserve */
+	SCN_DISK_ROOM,		/* value: log capacity, size: reserve; in small entries */
 };
 
-/* What is corrupt. */
+/* The data that "disk ID corrupt" damages. */
 enum scn_damage {
-	SCN_DAMAGE_ENTRY = 0,	/* value */
+	SCN_DAMAGE_ENTRY = 0,	/* the entry at index scn_dir.value */
 	SCN_DAMAGE_STATE,
-	SCN_DAMAGE_SNAPSHOT,	/* with its image: gone */
-	SCN_DAMAGE_CONTENT,	/* of the snapshot */
+	SCN_DAMAGE_SNAPSHOT,	/* the whole snapshot, including its image */
+	SCN_DAMAGE_CONTENT,	/* only the state machine data in the snapshot */
 };
 
+/* Conditions. Each comment lists the fields of struct scn_cond that the condition uses. */
 enum scn_cond_type {
 	SCN_COND_LEADER = 1,	/* id */
 	SCN_COND_LEADER_NONE,
@@ -108,7 +110,7 @@ enum scn_cond_type {
 	SCN_COND_ALARM,		/* id, value: RAFT_ALARM_* */
 	SCN_COND_TERM,		/* id, cmp, value */
 	SCN_COND_VOTE,		/* id, cmp, value */
-	SCN_COND_FOLLOWS,	/* id, cmp, value: the leader that it knows, or 0 */
+	SCN_COND_FOLLOWS,	/* id, cmp, value: the node's known leader, or 0 */
 	SCN_COND_COMMIT,	/* id, cmp, value */
 	SCN_COND_LAST,		/* id, cmp, value */
 	SCN_COND_LOG,		/* id, terms */
@@ -117,7 +119,7 @@ enum scn_cond_type {
 	SCN_COND_LEARNERS,	/* id, ids */
 	SCN_COND_OUTCOME,	/* text: NAME, cmp, value: enum scn_outcome */
 	SCN_COND_INDEX,		/* text: NAME, cmp, value */
-	SCN_COND_LOGS_EQUAL,	/* ids, empty: all running members */
+	SCN_COND_LOGS_EQUAL,	/* ids (if empty, all running members) */
 	SCN_COND_FAILED,	/* id */
 	SCN_COND_SENT,		/* id, cmp, value: bytes */
 };
@@ -158,13 +160,13 @@ struct scn_terms {
 
 /**
  * struct scn_cond - a condition of an expect or await
- * @type: enum scn_cond_type, which says what else is used
+ * @type: kind of condition; the enum's comments list the fields that each kind uses
  * @cmp: how the actual number, role or outcome compares with @value
  * @id: node
  * @value: number, enum raft_role or enum scn_outcome
  * @ids: list of nodes
  * @terms: expected log
- * @text: NAME of an operation, or applied texts with a comma between
+ * @text: NAME of a request, or a comma-separated list of applied commands
  * @source: the condition as written, for messages
  */
 struct scn_cond {
@@ -182,21 +184,21 @@ struct scn_cond {
 #define SCN_NET_DUP	0x02
 #define SCN_NET_REORDER	0x04
 #define SCN_NET_DELAY	0x08
-#define SCN_NET_DATAGRAMS 0x10	/* from now on it is each datagram that is lost or late */
-#define SCN_NET_SEALED	0x20	/* and it is sealed with a key */
+#define SCN_NET_DATAGRAMS 0x10	/* apply faults per datagram, not per message */
+#define SCN_NET_SEALED	0x20	/* seal datagrams with a key */
 #define SCN_NET_LINE	0x40	/* line, rate, queue */
 
 /**
- * struct scn_net - the weather on all links
- * @set: SCN_NET_* of what the directive names; the rest stays as it is
+ * struct scn_net - the network conditions that a "net" directive sets
+ * @set: SCN_NET_* bits of the parameters given; the others keep their values
  * @loss: chance that a message is lost, in millionths
- * @dup: chance that it arrives twice, in millionths
- * @reorder: chance that later ones overtake it, in millionths
- * @delay_min: ns
- * @delay_max: ns, not below @delay_min
- * @line: the node that is behind a line from now on
- * @rate: of that line, in bit/s
- * @queue: bytes that can wait for that line, in each direction
+ * @dup: chance that a message is duplicated, in millionths
+ * @reorder: chance that later messages overtake a message, in millionths
+ * @delay_min: shortest delay, in ns
+ * @delay_max: longest delay, in ns
+ * @line: node to put behind a bottleneck link
+ * @rate: bandwidth of the bottleneck, in bit/s
+ * @queue: queue size of the bottleneck, in bytes for each direction
  */
 struct scn_net {
 	u32 set;
@@ -212,35 +214,34 @@ struct scn_net {
 
 /**
  * struct scn_dir - one directive
- * @op: enum scn_op; the comments there say which of the others are used
+ * @op: kind of directive; the enum's comments list the fields that each kind uses
  * @line: line number in the file, from 1
  * @text: the line, without comment, one blank between words
  * @id: node, or the sender of a rule, 0 if any
- * @id2: other end of a link, or the receiver of a rule, 0 if any; transfer: the
- *	node to lead, 0 for the best
- * @all: start: every member that does not run
+ * @id2: other end of a link, receiver of a rule (0: any), or transfer target (0: best successor)
+ * @all: start: boot every stopped member
  * @one_way: link: only from @id to @id2
- * @up: link: mend it
- * @torn: crash: half of the write in flight is there
+ * @up: link: restore the link instead of cutting it
+ * @torn: crash: half of the write in flight survives
  * @lease: read: from the leader's lease if it has one
  * @msg: enum raft_msg_type, 0 for any
  * @option: enum scn_option
  * @disk: enum scn_disk
- * @value: the number of the directive
+ * @value: numeric argument
  * @vote: term: candidate voted for, 0 if none
  * @time: duration in ns
- * @size: propose: bytes of each command, 0: as long as its text; snapshot: its bytes
- * @count: propose: how many, 0 if not given (one, its text is @word without a
- *	number); drop, hold: how many messages, 0 for no limit
- * @name: NAME or H, NULL if none
+ * @size: propose: bytes per command (0: length of the text); snapshot: padded size
+ * @count: propose: number of commands (0: one, without a number after @word); drop, hold: number of
+ *     messages (0: no limit)
+ * @name: label given with "as", or NULL
  * @word: propose: the text
  * @ids: list of nodes
  * @n_groups: number of @groups
  * @groups: the sides of a partition
- * @change: member: what is asked, owned by the scenario
- * @terms: log: preset
- * @net: net: the new weather
- * @cond: expect, await
+ * @change: member: the requested change, freed with the scenario
+ * @terms: log: terms of the preset entries
+ * @net: net: the new network conditions
+ * @cond: expect, await: the condition
  */
 struct scn_dir {
 	enum scn_op op;
@@ -279,7 +280,7 @@ struct scn_block;
  * struct scenario - a parsed file
  * @file: its name as given
  * @n: number of @dir
- * @cap: room in @dir
+ * @cap: capacity of @dir
  * @dir: the directives in order
  * @error: "FILE:LINE: ..." without newline, after a failure
  * @blocks: memory of all strings and arrays

@@ -2,7 +2,7 @@
 /*
  * scenario_cond.c - the conditions of expect and await.
  *
- * Only their syntax: what is true of a cluster is for the runner to say.
+ * This file only parses conditions. The runner evaluates them.
  */
 #include <stdio.h>
 
@@ -25,10 +25,10 @@ static const char *const roles[] = {
 };
 
 /**
- * parse_cond_word() - is this a word of the conditions?
- * @word: candidate for a NAME
+ * parse_cond_word() - is a word a reserved keyword of conditions?
+ * @word: proposed name of a request or hold
  *
- * Return: true if it must not be a NAME.
+ * Return: true if @word cannot be used as a name.
  */
 bool parse_cond_word(const char *word)
 {
@@ -59,9 +59,9 @@ const char *scenario_outcome_name(enum scn_outcome outcome)
 
 /**
  * scenario_compare() - does a number satisfy a condition?
- * @cmp: how
- * @actual: what the cluster has
- * @wanted: what the scenario says
+ * @cmp: comparison operator
+ * @actual: observed value
+ * @wanted: value in the condition
  *
  * Return: true if it does.
  */
@@ -80,7 +80,7 @@ bool scenario_compare(enum scn_cmp cmp, u64 actual, u64 wanted)
 	return false;
 }
 
-/* Eats the operator, leaves the operand; "=" alone is never written. */
+/* Consume an optional operator; the default is equality. @order also allows >= and <=. */
 static void compare(struct parse *p, enum scn_cmp *cmp, bool order)
 {
 	static const struct {
@@ -237,11 +237,11 @@ static const char *source(struct parse *p, u32 from)
 }
 
 /**
- * parse_cond() - eat a condition
+ * parse_cond() - parse a condition
  * @p: parser
  * @c: result
  *
- * Return: false if it is none.
+ * Return: false on a syntax error.
  */
 bool parse_cond(struct parse *p, struct scn_cond *c)
 {

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * scenario_member.c - the directive that changes the configuration.
- *
- * Gives the change in the words of the core.  Three words more than the contract
- * has, address, abort and add-witness, because the core has them too.
+ * scenario_member.c - parses the "member" directive into the core's struct raft_change.
  */
 #include "scenario_parse.h"
 
-/* "+4,+5w,-1": several voters at once, 5 as a witness. */
+/* Parse a joint change. "+4,+5w,-1" adds voter 4 and witness 5, and removes node 1. */
 static bool joint(struct parse *p, struct raft_change *c)
 {
 	struct raft_change_item *item;
@@ -76,7 +73,7 @@ static bool single(struct parse *p, struct raft_change *c)
 }
 
 /**
- * parse_dir_member() - member
+ * parse_dir_member() - parse the "member" directive
  * @p: parser
  * @d: directive to fill
  *

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * scenario_net.c - the directives of the network: links, weather, rules.
+ * scenario_net.c - parses the network directives: links, partitions, faults, drops and holds.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "scenario_parse.h"
 
 /**
- * parse_dir_link() - link
+ * parse_dir_link() - parse the "link" directive
  * @p: parser
  * @d: directive to fill
  *
@@ -29,7 +29,7 @@ bool parse_dir_link(struct parse *p, struct scn_dir *d)
 	return parse_error(p, "expected up or down");
 }
 
-/* The same node on two sides would be cut from itself. */
+/* A node must not be on two sides of a partition. */
 static bool sides_differ(struct parse *p, const struct scn_dir *d)
 {
 	bool seen[SCN_MAX_IDS + 1] = { false };
@@ -47,7 +47,7 @@ static bool sides_differ(struct parse *p, const struct scn_dir *d)
 }
 
 /**
- * parse_dir_partition() - partition
+ * parse_dir_partition() - parse the "partition" directive
  * @p: parser
  * @d: directive to fill
  *
@@ -133,7 +133,7 @@ static bool net_line(struct parse *p, struct scn_net *net)
 }
 
 /**
- * parse_dir_net() - net
+ * parse_dir_net() - parse the "net" directive
  * @p: parser
  * @d: directive to fill
  *
@@ -180,7 +180,7 @@ bool parse_dir_net(struct parse *p, struct scn_dir *d)
 }
 
 /**
- * scenario_msg_word() - the word of the language for a message type
+ * scenario_msg_word() - the scenario keyword for a message type
  * @type: enum raft_msg_type, 0 for any
  *
  * Return: a constant string.
@@ -207,7 +207,7 @@ static bool msg_type(struct parse *p, struct scn_dir *d)
 }
 
 /**
- * parse_dir_rule() - drop and hold
+ * parse_dir_rule() - parse a "drop" or "hold" directive
  * @p: parser
  * @d: directive to fill
  *
@@ -247,7 +247,7 @@ bool parse_dir_rule(struct parse *p, struct scn_dir *d)
 }
 
 /**
- * parse_dir_release() - release and replay
+ * parse_dir_release() - parse a "release" or "replay" directive
  * @p: parser
  * @d: directive to fill
  *

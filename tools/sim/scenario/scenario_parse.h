@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * scenario_parse.h - private to scenario*.c: one line as words, and its errors.
+ * scenario_parse.h - parser state and helpers, private to scenario*.c.
  *
- * Every parse_* function eats words from the left, returns false after it has
- * left an error in the scenario, and never overwrites an earlier error.
+ * The parse_*() functions consume the words of a line from left to right. On an error they store a
+ * message in the scenario and return false. Only the first error is kept.
  */
 #ifndef _SCENARIO_PARSE_H
 #define _SCENARIO_PARSE_H
@@ -12,7 +12,7 @@
 
 #define SCN_MAX_WORDS	128
 
-/* Everything a scenario owns hangs on one list and is freed at once. */
+/* A scenario's allocations are linked in one list and freed together. */
 struct scn_block {
 	struct scn_block *next;
 	u64 data[];
@@ -21,10 +21,10 @@ struct scn_block {
 /**
  * struct parse - the line being read
  * @s: scenario that gets the directive
- * @line: its number, from 1
+ * @line: line number, from 1
  * @pos: next word
  * @n: number of @word
- * @word: words, each with its NUL
+ * @word: NUL-terminated words of the line
  * @started: a node was started by an earlier line
  * @nodes: the voters were given
  * @learners: the learners were given
@@ -47,10 +47,10 @@ struct parse {
 };
 
 /**
- * struct parse_name - a NAME or H that was given
- * @next: the one before
+ * struct parse_name - a label that was defined with "as"
+ * @next: the previously defined label
  * @name: as written
- * @open: hold: not released
+ * @open: the hold with this label has not been released yet
  */
 struct parse_name {
 	struct parse_name *next;

@@ -2,8 +2,7 @@
 /*
  * scenario_word.c - words, numbers, durations, sizes and lists of a scenario.
  *
- * The smallest parts of the language: each function takes one word, says what
- * it expected when it is something else, and accepts nothing out of range.
+ * Each function parses one word, and rejects malformed or out-of-range values.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -48,7 +47,7 @@ char *parse_strdup(struct parse *p, const char *from, size_t len)
 }
 
 /**
- * parse_error() - leave an error with file and line, the first one wins
+ * parse_error() - record an error with file and line, unless one is already recorded
  * @p: parser
  * @fmt: printf format, without newline
  *
@@ -83,11 +82,11 @@ const char *parse_peek(const struct parse *p)
 }
 
 /**
- * parse_is() - eat the next word if it is this one
+ * parse_is() - consume the next word if it equals @word
  * @p: parser
- * @word: wanted
+ * @word: word to match
  *
- * Return: true if it was.
+ * Return: true if the word matched.
  */
 bool parse_is(struct parse *p, const char *word)
 {
@@ -100,9 +99,9 @@ bool parse_is(struct parse *p, const char *word)
 }
 
 /**
- * parse_word() - eat one word, whatever it is
+ * parse_word() - consume the next word
  * @p: parser
- * @what: what it should be, for the error
+ * @what: description of the expected word, for the error message
  * @word: the word
  *
  * Return: false if the line ends here.
@@ -118,10 +117,10 @@ bool parse_word(struct parse *p, const char *what, const char **word)
 }
 
 /**
- * parse_end() - nothing may follow
+ * parse_end() - require the end of the line
  * @p: parser
  *
- * Return: false if something does.
+ * Return: false if a word is left.
  */
 bool parse_end(struct parse *p)
 {
@@ -130,7 +129,7 @@ bool parse_end(struct parse *p)
 	return true;
 }
 
-/* Digits at the start of @text; false if none or too many. */
+/* Parse the digits at the start of @text. Returns false if there are none, or on overflow. */
 static bool digits(const char *text, u64 *value, const char **end)
 {
 	u64 v = 0;
@@ -162,12 +161,12 @@ bool parse_number_text(const char *text, u64 *value)
 }
 
 /**
- * parse_number() - eat a whole number
+ * parse_number() - consume an unsigned integer
  * @p: parser
- * @what: what it counts, for the error
+ * @what: description of the number, for the error message
  * @value: result
  *
- * Return: false if it is none.
+ * Return: false on a syntax error.
  */
 bool parse_number(struct parse *p, const char *what, u64 *value)
 {
@@ -181,12 +180,12 @@ bool parse_number(struct parse *p, const char *what, u64 *value)
 }
 
 /**
- * parse_id_text() - a node id
- * @text: start of it
- * @len: its length
+ * parse_id_text() - parse a node id
+ * @text: text to parse
+ * @len: length of @text
  * @id: result, 1 to SCN_MAX_IDS
  *
- * Return: false if it is none.
+ * Return: false if @text is not a valid id.
  */
 bool parse_id_text(const char *text, size_t len, u32 *id)
 {
@@ -201,11 +200,11 @@ bool parse_id_text(const char *text, size_t len, u32 *id)
 }
 
 /**
- * parse_id() - eat a node id
+ * parse_id() - consume a node id
  * @p: parser
  * @id: result
  *
- * Return: false if it is none.
+ * Return: false if the next word is not a valid id.
  */
 bool parse_id(struct parse *p, u32 *id)
 {
@@ -219,10 +218,7 @@ bool parse_id(struct parse *p, u32 *id)
 	return true;
 }
 
-/*
- * A number with up to nine digits after the point, times @unit.  What is left
- * of the word is the caller's.
- */
+/* Parse a number to nine decimal places. @end is set to the rest of the word. */
 static bool decimal(const char *text, u64 *whole, u64 *billionths,
 		    const char **end)
 {
@@ -247,7 +243,7 @@ static bool decimal(const char *text, u64 *whole, u64 *billionths,
  * @text: number and unit
  * @ns: result
  *
- * Return: false if it is none or longer than a thousand days.
+ * Return: false if @text is malformed, or the duration exceeds a thousand days.
  */
 bool parse_time_text(const char *text, u64 *ns)
 {
@@ -274,11 +270,11 @@ bool parse_time_text(const char *text, u64 *ns)
 }
 
 /**
- * parse_time() - eat a duration
+ * parse_time() - consume a duration
  * @p: parser
  * @ns: result
  *
- * Return: false if it is none.
+ * Return: false if the next word is not a valid duration.
  */
 bool parse_time(struct parse *p, u64 *ns)
 {
@@ -298,7 +294,7 @@ bool parse_time(struct parse *p, u64 *ns)
  * @text: number and unit
  * @bytes: result
  *
- * Return: false if it is none.
+ * Return: false if @text is not a valid size.
  */
 bool parse_size_text(const char *text, u64 *bytes)
 {
@@ -325,11 +321,11 @@ bool parse_size_text(const char *text, u64 *bytes)
 }
 
 /**
- * parse_percent_text() - a chance: 10%, 0.5%
+ * parse_percent_text() - parse a percentage: 10%, 0.5%
  * @text: number and percent sign
  * @millionths: result, at most 1000000
  *
- * Return: false if it is none or above 100 %.
+ * Return: false if @text is malformed or above 100%.
  */
 bool parse_percent_text(const char *text, u32 *millionths)
 {
@@ -352,7 +348,7 @@ bool parse_percent_text(const char *text, u32 *millionths)
  * @text: the list
  * @ids: result
  *
- * Return: false if it is none or names a node twice.
+ * Return: false if the list is malformed or names a node twice.
  */
 bool parse_ids_text(struct parse *p, const char *text, struct scn_ids *ids)
 {
@@ -380,11 +376,11 @@ bool parse_ids_text(struct parse *p, const char *text, struct scn_ids *ids)
 }
 
 /**
- * parse_ids() - eat a list of nodes
+ * parse_ids() - consume a list of nodes
  * @p: parser
  * @ids: result
  *
- * Return: false if it is none.
+ * Return: false if the next word is not a valid list.
  */
 bool parse_ids(struct parse *p, struct scn_ids *ids)
 {
@@ -394,7 +390,7 @@ bool parse_ids(struct parse *p, struct scn_ids *ids)
 	       parse_ids_text(p, word, ids);
 }
 
-/* One run of a log: "4" or "1x3". */
+/* Parse a run of entries with the same term: "4", or "1x3" for three entries of term 1. */
 static bool term_run(const char *t, size_t len, u64 *term, u64 *count)
 {
 	const char *end;
@@ -408,7 +404,7 @@ static bool term_run(const char *t, size_t len, u64 *term, u64 *count)
 	       end == t + len && *count && *count <= SCN_MAX_ENTRIES;
 }
 
-/* Walks the list twice: with @out NULL it only counts. */
+/* Expand a list of terms into @out. If @out is NULL, only count the entries. */
 static bool term_list(const char *t, u64 *out, u64 *total)
 {
 	u64 term, count, n = 0;
@@ -433,11 +429,11 @@ static bool term_list(const char *t, u64 *out, u64 *total)
 }
 
 /**
- * parse_terms() - eat a log: 1,1x2,4, or - if empty
+ * parse_terms() - consume the terms of a log: 1,1x2,4, or - for an empty log
  * @p: parser
  * @terms: result
  *
- * Return: false if it is none.
+ * Return: false on a syntax error.
  */
 bool parse_terms(struct parse *p, struct scn_terms *terms)
 {
@@ -459,7 +455,7 @@ bool parse_terms(struct parse *p, struct scn_terms *terms)
 }
 
 /**
- * parse_switch() - eat on or off
+ * parse_switch() - consume "on" or "off"
  * @p: parser
  * @on: result, 1 or 0
  *
@@ -478,11 +474,11 @@ bool parse_switch(struct parse *p, u64 *on)
 }
 
 /**
- * parse_name_find() - look a NAME up
+ * parse_name_find() - look up a label
  * @list: names so far, the latest first
- * @name: wanted
+ * @name: label to find
  *
- * Return: the latest of that name, NULL if none.
+ * Return: the latest definition of @name, or NULL.
  */
 struct parse_name *parse_name_find(struct parse_name *list, const char *name)
 {
@@ -493,14 +489,14 @@ struct parse_name *parse_name_find(struct parse_name *list, const char *name)
 }
 
 /**
- * parse_name() - eat a new NAME and remember it
+ * parse_name() - consume a new label and record it
  * @p: parser
- * @list: where
+ * @list: list to add the label to
  * @name: result
  *
- * Any word will do but those of the conditions.
+ * A label is any word except the keywords of conditions.
  *
- * Return: false if there is none or it is a word of the conditions.
+ * Return: false if the label is missing or is such a keyword.
  */
 bool parse_name(struct parse *p, struct parse_name **list, const char **name)
 {
@@ -523,12 +519,12 @@ bool parse_name(struct parse *p, struct parse_name **list, const char **name)
 }
 
 /**
- * parse_assignment() - eat key=value
+ * parse_assignment() - consume key=value
  * @p: parser
- * @key: wanted
- * @value: what is behind the equals sign
+ * @key: key to match
+ * @value: set to the text after the equals sign
  *
- * Return: false, without an error, if the next word is another.
+ * Return: false, without recording an error, if the next word does not match.
  */
 bool parse_assignment(struct parse *p, const char *key, const char **value)
 {
@@ -546,9 +542,9 @@ bool parse_assignment(struct parse *p, const char *key, const char **value)
  * parse_count() - the value of count=
  * @p: parser
  * @text: the value
- * @n: result, 0 before
+ * @n: result; must be 0 unless a count was already parsed
  *
- * Return: false if it is no count, or given twice.
+ * Return: false if the count is invalid or given twice.
  */
 bool parse_count(struct parse *p, const char *text, u32 *n)
 {
