@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * page.c - a run as a page for a browser: raft-sim run --html.
+ * page.c - writes a run as an HTML page, for raft-sim run --html.
  *
- * Owns the page while it is written.  It has all lines of the trace, and in addition what
- * became of each node; that would be too much for people who read the trace.
+ * The page gets every trace line, plus a line for each change of a node's state. The text trace
+ * omits these state lines, which would make it too long to read.
  */
 #include <stdlib.h>
 
 #include "page.h"
 #include "state.h"
 
-#define PAGE_TERMS	24	/* newest entries of which the page shows the term */
+#define PAGE_TERMS	24	/* the page shows the terms of this many newest entries */
 
 typedef unsigned long long ull;
 
-/* The last line about a node. */
+/* The state of a node as last written to the page. */
 struct page_node {
 	u32 role;
 	u64 term;
@@ -31,8 +31,8 @@ struct sim_page {
 
 /**
  * sim_page_open() - begin a page
- * @path: of the file, which is replaced
- * @title: of the page
+ * @path: file to create or overwrite
+ * @title: page title
  *
  * Return: the page, NULL with errno if the file cannot be written.
  */
@@ -50,10 +50,10 @@ struct sim_page *sim_page_open(const char *path, const char *title)
 }
 
 /**
- * sim_page_close() - end a page
- * @page: it is freed
+ * sim_page_close() - finish and free a page
+ * @page: the page
  *
- * Return: 0, or -1 with errno if not all of it could be written.
+ * Return: 0, or -1 with errno set after a write error.
  */
 int sim_page_close(struct sim_page *page)
 {
@@ -68,9 +68,9 @@ int sim_page_close(struct sim_page *page)
 }
 
 /**
- * sim_page_line() - a line of the trace
- * @page: where it goes
- * @line: with its time
+ * sim_page_line() - add a trace line to a page
+ * @page: the page
+ * @line: trace line, including its timestamp
  */
 void sim_page_line(struct sim_page *page, const char *line)
 {
@@ -94,7 +94,7 @@ static void node_line(struct sim *s, const struct sim_node *n, const char *fmt, 
 }
 
 /**
- * sim_page_boot() - a node starts
+ * sim_page_boot() - record on the page that a node boots
  * @s: simulation
  * @n: the node
  */
@@ -107,9 +107,9 @@ void sim_page_boot(struct sim *s, const struct sim_node *n)
 }
 
 /**
- * sim_page_state() - a node has done a step
+ * sim_page_state() - record a node's state on the page, if the last step changed it
  * @s: simulation
- * @n: the node; a line tells of it if something changed that the page shows
+ * @n: the node
  */
 void sim_page_state(struct sim *s, const struct sim_node *n)
 {

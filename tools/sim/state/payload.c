@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * payload.c - payloads of the core, in the simulator.
+ * payload.c - the simulator's implementation of the core's payload handles.
  *
- * Owns the reference counts.  ASan finds a leak or a double put.  The state machine gets the text,
- * and the size may be larger than the text.
+ * Payloads are reference-counted, and ASan detects a leak or a double put. Only a command's text is
+ * stored, although its nominal size may be larger.
  */
 #include <stdlib.h>
 
@@ -11,10 +11,10 @@
 
 /**
  * sim_hash() - mix two numbers
- * @a: one
- * @b: other
+ * @a: first number
+ * @b: second number
  *
- * Return: a number that differs, for all purposes here, for different pairs.
+ * Return: a 64-bit hash. The simulator assumes that there are no collisions.
  */
 u64 sim_hash(u64 a, u64 b)
 {
@@ -26,13 +26,14 @@ u64 sim_hash(u64 a, u64 b)
 }
 
 /**
- * sim_hash_bytes() - name a content
- * @bytes: the content
+ * sim_hash_bytes() - hash a buffer
+ * @bytes: the buffer
  * @len: its size
  *
- * No word waits for the one before it.  That matters, because snapshots of a long life are large.
+ * Words are hashed independently, so the CPU can overlap the work. Speed matters because long runs
+ * have large snapshots.
  *
- * Return: a number that differs, for all purposes here, for different contents.
+ * Return: a 64-bit hash. The simulator assumes that there are no collisions.
  */
 u64 sim_hash_bytes(const void *bytes, u64 len)
 {
@@ -50,8 +51,8 @@ u64 sim_hash_bytes(const void *bytes, u64 len)
 /**
  * sim_payload_new() - make a command
  * @text: the command
- * @size: bytes, at least those of @text
- * @id: names its content
+ * @size: nominal size in bytes; raised to the length of @text if smaller
+ * @id: identifies the content
  *
  * Return: a payload with one reference, the caller's.
  */
@@ -68,7 +69,7 @@ struct sim_payload *sim_payload_new(const char *text, u64 size, u64 id)
 }
 
 /**
- * sim_payload_config() - room for a configuration or a change of it
+ * sim_payload_config() - allocate a payload for a configuration or a membership change
  *
  * Return: a payload with one reference, the caller's.
  */
@@ -82,10 +83,10 @@ struct sim_payload *sim_payload_config(void)
 }
 
 /**
- * sim_payload_id() - the number that names a content
- * @p: payload; if it has no number yet, the core has filled it by now
+ * sim_payload_id() - the id of a payload's content
+ * @p: payload; if it has no id yet, the core must already have filled it
  *
- * Return: the number, the same for equal contents.
+ * Return: the id. Equal contents have equal ids.
  */
 u64 sim_payload_id(struct sim_payload *p)
 {
@@ -126,7 +127,7 @@ void raft_payload_get(void *payload)
 }
 
 /**
- * raft_payload_put() - the core gives a reference back
+ * raft_payload_put() - the core drops a reference
  * @payload: handle
  */
 void raft_payload_put(void *payload)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * query.c - questions about nodes that both the world and the checker ask.
+ * query.c - read-only queries about nodes, shared by world/ and check/.
  */
 #include "state.h"
 
@@ -15,7 +15,7 @@ bool sim_alive(const struct sim_node *n)
 	return n->running && !n->failed && !n->paused;
 }
 
-/* What the node's clock shows at @t, which is not before the last change of its rate. */
+/* The node's clock at simulation time @t. @t must not precede the last change of clock rate. */
 u64 sim_clock_at(const struct sim_node *n, u64 t)
 {
 	u64 since = t - n->rate_since;
@@ -25,11 +25,11 @@ u64 sim_clock_at(const struct sim_node *n, u64 t)
 }
 
 /**
- * sim_clock() - read the clock of a node that counts suspends
+ * sim_clock() - read a node's lease clock, which keeps running during suspend
  * @s: simulation
  * @n: node
  *
- * Return: ns.
+ * Return: the time in ns.
  */
 u64 sim_clock(const struct sim *s, const struct sim_node *n)
 {
@@ -37,11 +37,11 @@ u64 sim_clock(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * sim_initial() - the configuration before index 1
+ * sim_initial() - get the initial configuration
  * @s: simulation
- * @m: RAFT_MAX_NODES of them, filled
+ * @m: array of RAFT_MAX_NODES members to fill
  *
- * Return: how many members it has.
+ * Return: the number of members.
  */
 u32 sim_initial(const struct sim *s, struct raft_member *m)
 {
@@ -63,7 +63,7 @@ u32 sim_initial(const struct sim *s, struct raft_member *m)
 /**
  * sim_entry() - an entry of the log of a node, in memory or on disk
  * @n: node
- * @index: of the entry
+ * @index: index of the entry
  *
  * Return: the entry, NULL if it is in neither.
  */

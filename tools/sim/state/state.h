@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * state.h - the data of a simulation, which world/ changes and check/ reads, and its trace.
+ * state.h - the simulation's state and trace. world/ changes the state, and check/ reads it.
  */
 #ifndef _SIM_STATE_H
 #define _SIM_STATE_H
@@ -13,16 +13,16 @@
 #include "../scenario/scenario.h"
 
 #define SIM_MAX_ID		SCN_MAX_IDS
-#define SIM_DELAY		100000ULL	/* ns, message and disk write */
-#define SIM_EPOCH		1000000000ULL	/* ns, where time begins */
-#define SIM_WALL_CLOCK		1000000000000000000ULL	/* ns since 1970 at that time */
+#define SIM_DELAY		100000ULL	/* default message and disk latency, ns */
+#define SIM_EPOCH		1000000000ULL	/* simulation time at the start, ns */
+#define SIM_WALL_CLOCK		1000000000000000000ULL	/* initial wall clock, ns since 1970 */
 #define SIM_YEAR		31557600000000000ULL	/* ns */
-#define SIM_SOCKET_BUFFER	256		/* messages that wait while paused */
-#define SIM_LAST_EVENTS		40		/* kept for a failure report */
-#define SIM_TABLE		1024		/* extents of log memory */
-#define SIM_SETTLE_MAX		5000000ULL	/* events of one settle */
+#define SIM_SOCKET_BUFFER	256		/* messages that a paused node queues */
+#define SIM_LAST_EVENTS		40		/* trace lines kept for a failure report */
+#define SIM_TABLE		1024		/* extents in a node's log table */
+#define SIM_SETTLE_MAX		5000000ULL	/* event limit of one "settle" */
 #define SIM_MILLION		1000000U
-#define SIM_HEADER_BYTES	66		/* of each packet on a line */
+#define SIM_HEADER_BYTES	66		/* header overhead of each packet */
 #define SIM_FAILURE_BYTES	512
 
 /*
@@ -33,62 +33,62 @@
 #define OBSERVED
 #endif
 
-/* machine.c: the objects; from SIM_CAS on registers where cas is used, too. */
+/* Object ids in machine.c. Ids from SIM_CAS up are registers that also get compare-and-swap. */
 #define SIM_LIST		0
 #define SIM_REGISTER		1
 #define SIM_CAS			2
 
-/* What a state machine is to do. */
+/* An operation on one object of the state machine. */
 struct sim_command {
-	u8 kind;		/* enum lin_kind, 0: nothing */
+	u8 kind;		/* enum lin_kind, or 0 for a no-op */
 	u64 object;
 	u64 value;
 	u64 expect;
 };
 
-/* An object after a command.  No padding: the id of a snapshot is made of these bytes. */
+/* An object's state after a command. It must have no padding: snapshot ids hash these bytes. */
 struct sim_version {
-	u64 index;		/* of the command */
+	u64 index;		/* log index of the command */
 	u64 object;
-	u64 value;		/* of a register; what was appended to the list */
-	u64 count;		/* list: elements */
-	u64 hash;		/* list: lin_list_hash() of them */
-	u64 done;		/* cas: what it expected was there */
+	u64 value;		/* register value, or the appended list element */
+	u64 count;		/* list: number of elements */
+	u64 hash;		/* list: lin_list_hash() of the elements */
+	u64 done;		/* compare-and-swap: the comparison succeeded */
 };
 
-/* Ascending by index. */
+/* A state machine: all versions of its objects, sorted by log index. */
 struct sim_machine {
 	struct sim_version *v;
 	u32 n;
 	u32 cap;
 };
 
-/* payload.c: what the handles of the core point to. */
+/* The object behind a payload handle of the core; see payload.c. */
 struct sim_payload {
 	u32 refs;
-	u32 len;		/* bytes as the core counts them */
-	u64 id;			/* equal contents, equal ids; 0: not known yet */
+	u32 len;		/* nominal size, as reported to the core */
+	u64 id;			/* identifies the content; 0 if not computed yet */
 	bool refused;		/* must never be applied */
 	struct sim_command command;
-	char text[];		/* what scenarios see applied */
+	char text[];		/* command text, as the "applied" condition sees it */
 };
 
-/* A message on its way; immutable, shared by its copies. */
+/* A message in flight. It is immutable, so duplicates share it. */
 struct sim_msg {
 	struct raft_msg m;
 	u32 refs;
-	u32 class;		/* of the allocator */
+	u32 class;		/* size class in sim_msg_new() */
 	struct sim_msg *next;	/* in a hold or on a free list */
 	struct raft_entry e[];
 };
 
 enum sim_write_kind {
 	SIM_BATCH,
-	SIM_PART,		/* of a snapshot: of, offset, part */
-	SIM_INSTALL,		/* of */
+	SIM_PART,		/* store a snapshot chunk; uses of, offset, part */
+	SIM_INSTALL,		/* install a received snapshot; uses of */
 };
 
-/* One batch of the core, or a part of a snapshot, on its way to the disk. */
+/* A queued disk write: a batch from the core, a snapshot chunk or a snapshot installation. */
 struct sim_write {
 	struct sim_write *next;
 	enum sim_write_kind kind;
@@ -101,23 +101,23 @@ struct sim_write {
 	u64 *chain;
 };
 
-/* snapshot.c: one on disk, or the part of it that is there. */
+/* A snapshot on disk, complete or partly received; see snapshot.c. */
 struct sim_snapshot {
-	struct raft_snapshot of;	/* of.index 0: none */
+	struct raft_snapshot of;	/* of.index is 0 if there is no snapshot */
 	u8 *data;
 	u64 len;
-	bool rotten;			/* what is behind the image is damaged */
+	bool rotten;			/* the state machine data is corrupt */
 };
 
-/* What the state machine got: the command of an entry. */
+/* A command that the state machine has applied. */
 struct sim_applied {
 	u64 index;
 	u64 id;
 };
 
-/* disk.c: one node's store and the device under it. */
+/* A node's stored data and its simulated disk; see disk.c. */
 struct sim_disk {
-	/* What survives a crash. */
+	/* Durable state, which survives a crash. */
 	struct raft_hard_state hs;
 	u64 incarnation;
 
@@ -125,34 +125,34 @@ struct sim_disk {
 	OBSERVED u64 *chain;
 	u32 n;				/* last index */
 	u32 cap;
-	u64 base;			/* entries up to here are gone */
+	u64 base;			/* last index dropped by compaction */
 	u64 base_term;
 	struct sim_snapshot snap;
-	struct sim_snapshot previous;	/* until the next one begins, it can still be sent */
+	struct sim_snapshot previous;	/* kept so that a running transfer can finish */
 	struct sim_snapshot incoming;
-	struct sim_snapshot abandoned;	/* the incoming one before it, without data */
-	/* What does not. */
-	struct sim_write *head;		/* first of the group in flight */
+	struct sim_snapshot abandoned;	/* previous @incoming, without its data */
+	/* Volatile state. */
+	struct sim_write *head;		/* write queue; the writes in flight come first */
 	struct sim_write **tail;
-	u32 flying;			/* batches in the group in flight */
-	u64 token;			/* names that flight */
-	int write_error;		/* the group in flight will fail so */
-	bool dead;			/* failed in this boot: nothing is retried */
-	struct sim_msg *reading;	/* entries that the core wants back */
-	u64 read_token;			/* names that read */
-	u64 room;			/* bytes for entries, U64_MAX: plenty */
-	u32 reserve;			/* of those, bytes that commands leave free */
+	u32 flying;			/* number of writes in flight */
+	u64 token;			/* identifies the write set in flight */
+	int write_error;		/* error that the writes in flight will return */
+	bool dead;			/* a write failed; no more writes until reboot */
+	struct sim_msg *reading;	/* pending fetch of evicted entries */
+	u64 read_token;			/* identifies the pending fetch */
+	u64 room;			/* log capacity in bytes; U64_MAX: unlimited */
+	u32 reserve;			/* bytes of @room that commands must leave free */
 	/* Faults. */
-	u64 extra_delay;		/* of each write */
-	u64 stall_until;		/* 0 if not */
+	u64 extra_delay;		/* added to each write, ns */
+	u64 stall_until;		/* end of the stall, or 0 if not stalled */
 	int error;			/* errno of the next write, 0 if none */
 	bool corrupt;
-	u64 corrupt_index;		/* the first one */
-	bool forgot;			/* the hard state is illegible */
-	bool snap_gone;			/* the snapshot is, image and all */
+	u64 corrupt_index;		/* first corrupt entry */
+	bool forgot;			/* the hard state is corrupt */
+	bool snap_gone;			/* the whole snapshot is corrupt, even its image */
 };
 
-/* What a paused node will handle when it goes on. */
+/* An input event for a node. A paused node queues these until it resumes. */
 struct sim_item {
 	struct sim_item *next;
 	enum raft_event_type type;
@@ -174,124 +174,124 @@ enum sim_kind {
 	SIM_TRANSFER,
 };
 
-/* Something that was asked of a node, and what became of it. */
+/* A request to a node (command, read, membership change or transfer) and its outcome. */
 struct sim_prop {
-	struct sim_prop *next;	/* all of the simulation */
-	struct sim_prop *earlier;	/* of the same node, see sim_node.asked */
-	const char *name;	/* as NAME, or NULL */
+	struct sim_prop *next;	/* link in sim.props */
+	struct sim_prop *earlier;	/* link in sim_node.asked */
+	const char *name;	/* label from "as NAME", or NULL */
 	enum sim_kind kind;
-	OBSERVED struct sim_payload *payload;	/* command */
-	struct sim_prop *more;	/* next in the same event; next read of the node */
+	OBSERVED struct sim_payload *payload;	/* only for commands */
+	struct sim_prop *more;	/* next proposal of the batch, or next pending read */
 	u32 node;
-	u64 serial;		/* its number at this boot; 0 while not accepted */
-	u64 incarnation;	/* change: boot of the node */
+	u64 serial;		/* number within this boot; 0 until accepted */
+	u64 incarnation;	/* change: the incarnation that accepted it */
 	enum scn_outcome outcome;
 	u64 index;
-	u64 client;		/* command: session of its client, 0 if none */
+	u64 client;		/* command: client session, or 0 */
 	u64 client_serial;
-	bool opens;		/* command: not one, but a new session */
-	bool lease;		/* read: by lease */
-	u64 floor;		/* read: acknowledged before it began */
-	u64 call;		/* read: when it began, by the history's clock */
+	bool opens;		/* opens a session and carries no command */
+	bool lease;		/* read: may be answered from a lease */
+	u64 floor;		/* read: highest index acknowledged before the call */
+	u64 call;		/* read: start time in the client history */
 	struct sim_op *op;	/* command: the client's operation, or NULL */
-	OBSERVED struct raft_change *change;	/* owned */
-	u32 target;		/* transfer */
-	int error;		/* why it failed, as the core says */
+	OBSERVED struct raft_change *change;	/* freed with the request */
+	u32 target;		/* transfer: the node that should lead */
+	int error;		/* error code from the core */
 };
 
-/* check.c: a node's log in memory as seen from outside. */
+/* The checker's own copy of a node's log; see check.c. */
 struct chk_log {
 	u64 *term;
-	u64 *chain;	/* hash over the log up to here */
-	u64 *bytes;	/* on disk, up to here */
-	u32 *conf;	/* last configuration up to here, 0: the initial one */
+	u64 *chain;	/* per entry: hash of the log up to that entry */
+	u64 *bytes;	/* per entry: cumulative size on disk */
+	u32 *conf;	/* per entry: latest configuration's index, or 0 */
 	u32 bare;	/* first entry without its command, 0 if none */
-	u32 n;		/* last index; what was dropped is remembered here */
+	u32 n;		/* last index; compacted entries stay in the arrays */
 	u32 cap;
-	u64 base;	/* entries up to here were dropped */
+	u64 base;	/* last index dropped by compaction */
 };
 
 /* The checker's record of a node. */
 struct chk_node {
 	struct chk_log log;
-	struct raft_membership conf;	/* in force, after the last step */
-	u64 raised[SIM_MAX_ID + 1];	/* boot whose answer raised a match index */
+	struct raft_membership conf;	/* configuration in force after the last step */
+	u64 raised[SIM_MAX_ID + 1];	/* peer incarnation that last raised its match index */
 	u64 replied[SIM_MAX_ID + 1];	/* last reply of each node, by the monotonic clock */
 };
 
 /* The checker's record of the committed configurations. */
 struct chk_group {
-	struct raft_membership conf;	/* the last one */
-	struct raft_membership *confs;	/* all of them, but the initial one */
-	const struct sim_prop **changes;	/* the request for each, or NULL */
+	struct raft_membership conf;	/* latest committed configuration */
+	struct raft_membership *confs;	/* all except the initial configuration */
+	const struct sim_prop **changes;	/* the request behind each of @confs, or NULL */
 	u32 n_confs;
 };
 
 struct sim_node {
 	u32 id;
-	bool member;		/* of the initial configuration */
-	bool learner;		/* in that */
-	bool witness;		/* in that */
+	bool member;		/* member of the initial configuration */
+	bool learner;		/* learner in the initial configuration */
+	bool witness;		/* witness in the initial configuration */
 	u32 priority;
-	u64 opt[SCN_OPTIONS];	/* its own settings, by enum scn_option */
-	u32 has_opt;		/* bit n: @opt[n] counts, not that of all nodes */
-	bool running;		/* booted and not crashed; may be failed */
+	u64 opt[SCN_OPTIONS];	/* per-node settings, by enum scn_option */
+	u32 has_opt;		/* bit n: @opt[n] overrides the cluster's setting */
+	bool running;		/* booted and not crashed; stays set if @failed */
 	bool failed;		/* stopped itself, or refused to boot */
 	bool paused;
-	bool poor;		/* there is no memory to give */
-	const char *why;	/* failed: reason */
+	bool poor;		/* memory allocations fail */
+	const char *why;	/* reason for @failed */
 	OBSERVED struct raft *r;
 	struct raft_extent **table;
 	u64 boot;
 	u64 incarnation;
 	u64 deadline;
-	struct raft_status st;	/* after the last step */
+	struct raft_status st;	/* status after the last step */
 	struct sim_item *inbox;
 	struct sim_item **inbox_tail;
 	u32 inbox_msgs;
-	struct sim_prop *asked;	/* all since it last stopped, the newest first */
-	struct sim_prop **own;	/* by serial - 1 */
+	struct sim_prop *asked;	/* requests since the last stop, newest first */
+	struct sim_prop **own;	/* proposals of this boot, indexed by serial - 1 */
 	u64 n_own;
 	u64 cap_own;
-	struct sim_prop *waiting;	/* for one of RAFT_MAX_PENDING */
+	struct sim_prop *waiting;	/* proposals blocked by RAFT_MAX_PENDING */
 	u32 n_waiting;
-	struct sim_prop *reads;	/* undecided, in the order of their numbers */
+	struct sim_prop *reads;	/* pending reads, sorted by serial */
 	struct sim_prop **reads_tail;
-	struct sim_prop *change;	/* under way */
-	struct sim_prop *abort;		/* of a change, under way */
-	struct sim_prop *transfer;	/* under way */
-	OBSERVED struct sim_prop **changes;	/* of all its boots */
+	struct sim_prop *change;	/* pending membership change */
+	struct sim_prop *abort;		/* pending abort of a membership change */
+	struct sim_prop *transfer;	/* pending leadership transfer */
+	OBSERVED struct sim_prop **changes;	/* changes requested here, across boots */
 	u32 n_changes;
-	u64 n_asked;		/* changes and transfers taken in this boot */
+	u64 n_asked;		/* changes and transfers accepted in this boot */
 	u64 applied;		/* last index seen applied in this boot */
-	OBSERVED struct sim_applied *list;	/* what was applied */
+	OBSERVED struct sim_applied *list;	/* applied commands */
 	u64 n_list;
-	u64 serial;		/* own proposals up to this one are decided */
+	u64 serial;		/* local proposals up to this serial are decided */
 	u64 cap_list;
-	struct sim_machine machine;	/* made of that */
-	u64 snapshot_size;	/* its snapshots are padded to this many bytes */
-	u64 snapshot_due;	/* index of a snapshot that waits for a transfer, or 0 */
-	u64 compact_due;	/* the same for a compaction */
-	bool stateless;		/* ... but for what no snapshot gave it */
+	struct sim_machine machine;	/* state that results from @list */
+	u64 snapshot_size;	/* pad snapshots to this many bytes */
+	u64 snapshot_due;	/* index of a postponed snapshot, or 0 */
+	u64 compact_due;	/* index of a postponed compaction, or 0 */
+	bool stateless;		/* the state machine awaits an intact snapshot */
 	struct sim_disk disk;
 	struct chk_node *seen;	/* the checker writes only here */
-	u32 wiped;		/* times, or its hard state was lost */
-	OBSERVED u64 *lost;		/* chains of what was wiped or damaged last */
+	u32 wiped;		/* how often the disk or the hard state was lost */
+	OBSERVED u64 *lost;		/* chain hashes of the log before the last data loss */
 	u32 n_lost;
-	u64 stopped_at;		/* when it crashed */
+	u64 stopped_at;		/* time of the last crash */
 	bool blank;		/* boots without the initial configuration */
-	u64 lists;		/* or, if not 0, with these voters: bit id - 1 */
-	struct sim_disk_copy *copy;	/* of its disk, or NULL */
+	u64 lists;		/* if not 0, the initial voters (bit id - 1) */
+	struct sim_disk_copy *copy;	/* backup of the disk, or NULL */
 	bool released;		/* boots the released version */
-	bool lean;		/* fuzzer: may lack commands */
-	s32 skew;		/* its clocks are fast, millionths */
+	bool lean;		/* fuzzer: was made a witness, so may lack commands */
+	s32 skew;		/* clock rate error in ppm; positive is fast */
 	u64 rate_since;		/* when @skew changed */
-	u64 rate_clock;		/* what its clock showed then */
-	u64 behind;		/* its wall clock at the next boot, ns */
-	bool unset;		/* ... also with a new log */
-	u64 suspended_at;	/* its monotonic clock stands still since, 0 if not */
-	u64 asleep;		/* so long by its own clock, in this boot */
-	u64 wake;		/* @deadline by its own clock */
+	u64 rate_clock;		/* the node's clock at @rate_since */
+	u64 behind;		/* wall clock lag at the next boot, ns */
+	bool unset;		/* @behind applies even to a boot with a new log */
+	u64 suspended_at;	/* start of the suspend, or 0 if not suspended */
+	u64 asleep;		/* time suspended in this boot, by the node's clock */
+	u64 wake;		/* @deadline on the node's monotonic clock */
 };
 
 enum sim_event_kind {
@@ -310,16 +310,16 @@ struct sim_event {
 	u64 order;
 	enum sim_event_kind kind;
 	u32 node;
-	u64 token;		/* disk: which flight; read: which, or a boot */
-	struct sim_msg *msg;	/* datagram: of which it is a part, or NULL */
+	u64 token;		/* id of the write, read, boot or TCP segment */
+	struct sim_msg *msg;	/* the message (or the datagram's), or NULL */
 	struct sim_gram *gram;
-	bool past_line;		/* the packet has passed the receiver's line */
+	bool past_line;		/* the packet has passed the receiver's bottleneck */
 };
 
-/* A drop or hold in force. */
+/* A rule that drops or holds matching messages. */
 struct sim_rule {
 	struct sim_rule *next;
-	const char *name;	/* hold, NULL for a drop */
+	const char *name;	/* name of a hold; NULL for a drop */
 	u8 msg;			/* enum raft_msg_type, 0: any */
 	u32 from;		/* 0: any */
 	u32 to;			/* 0: any */
@@ -332,12 +332,12 @@ struct sim_rule {
 
 /* line.c: a bottleneck in front of one node. */
 struct sim_line {
-	u64 rate;		/* bit/s, 0: the node has no line */
+	u64 rate;		/* bit/s, or 0 for no bottleneck */
 	u64 queue;		/* bytes, in each direction */
-	u32 loss;		/* of datagrams, in millionths; also without a rate */
-	u64 delay;		/* added to each datagram; also without a rate */
-	u64 busy_out;		/* when the queue from the node is empty */
-	u64 busy_in;		/* when the queue to the node is empty */
+	u32 loss;		/* datagram loss in ppm, even if @rate is 0 */
+	u64 delay;		/* extra delay per datagram, even if @rate is 0 */
+	u64 busy_out;		/* time when the outbound queue will be empty */
+	u64 busy_in;		/* time when the inbound queue will be empty */
 };
 
 enum sim_line_result {
@@ -352,26 +352,26 @@ struct sim_tcp {
 	double window;
 	double threshold;	/* end of slow start */
 	u64 sent;
-	u64 acked;		/* or known to be lost */
+	u64 acked;		/* last segment acknowledged or known to be lost */
 	u64 recover;		/* losses up to here have halved the window already */
 	u64 delivered;		/* bytes */
 };
 
 struct sim_net {
 	bool cut[SIM_MAX_ID + 1][SIM_MAX_ID + 1];
-	u64 floor[SIM_MAX_ID + 1][SIM_MAX_ID + 1];	/* first in, first out */
+	u64 floor[SIM_MAX_ID + 1][SIM_MAX_ID + 1];	/* latest arrival; keeps links FIFO */
 	u32 loss;
 	u32 dup;
 	u32 reorder;
 	u64 delay_min;
 	u64 delay_max;
-	struct sim_rule *rules;	/* in force, the oldest first */
-	struct sim_rule *ended;	/* holds, the last to end first */
-	bool datagrams;		/* these are lost and late, not messages */
-	bool sealed;		/* and the group has a key */
-	u64 busy[SIM_MAX_ID + 1];	/* until then a node sends its last datagram */
+	struct sim_rule *rules;	/* active drops and holds, oldest first */
+	struct sim_rule *ended;	/* ended holds, most recent first */
+	bool datagrams;		/* faults apply per datagram, not per message */
+	bool sealed;		/* datagrams are sealed with a key */
+	u64 busy[SIM_MAX_ID + 1];	/* time when each node's interface becomes idle */
 	u64 timer;		/* when sim_datagram_timers() is due */
-	u64 lost_datagram;	/* the datagram with this count is lost; 0: none */
+	u64 lost_datagram;	/* number of the one datagram to drop, or 0 */
 	u64 interface_rate;	/* bit/s, 0: about 1 Gbit/s */
 	u64 sent[SIM_MAX_ID + 1];	/* bytes of datagrams, with their headers */
 	struct sim_line line[SIM_MAX_ID + 1];
@@ -395,50 +395,50 @@ struct sim_count {
 	u64 restarts;
 	u64 disk_failures;
 	u64 wipes;
-	u64 damaged;		/* logs, found at a boot */
-	u64 rotten;		/* snapshots, found at a boot or when sent */
-	u64 mended;		/* of them, by one of another node */
-	u64 forgot;		/* hard states */
-	u64 slips;		/* mistakes of the operator */
+	u64 damaged;		/* corrupt logs found at boot */
+	u64 rotten;		/* corrupt snapshots found at boot or when sending */
+	u64 mended;		/* state machines restored by a peer's snapshot */
+	u64 forgot;		/* corrupt hard states */
+	u64 slips;		/* operator errors */
 	u64 alarms;		/* runs that ended with an alarm */
 	u64 partitions;
 	u64 pauses;
-	u64 full;		/* proposals that found no room */
-	u64 poor;		/* no memory from now on, at a node */
-	u64 settings;		/* and clocks, of one node */
-	u64 stays;		/* faults that stayed while writes went on */
-	u64 newcomers;		/* nodes that took the place of another */
-	u64 returns;		/* of them those that had been away */
+	u64 full;		/* proposals refused with ENOSPC or ENOMEM */
+	u64 poor;		/* times that a node ran out of memory */
+	u64 settings;		/* changes to one node's settings or clocks */
+	u64 stays;		/* rounds of permanent faults (mode "stay") */
+	u64 newcomers;		/* replacement nodes (mode "long") */
+	u64 returns;		/* replacement nodes that were former members */
 	u64 truncations;
 	u64 dropped;		/* duplicates found at apply */
-	u64 repeated;		/* of clients, with the answer of the first */
+	u64 repeated;		/* client retries that a session deduplicated */
 	u64 reads;
 	u64 lease_reads;
-	u64 direct_reads;	/* requests answered without a round or a lease */
-	u64 ops;		/* of clients, judged */
+	u64 direct_reads;	/* reads that needed no heartbeat round or lease */
+	u64 ops;		/* client operations checked for linearizability */
 	u64 changes;
 	u64 joint;
 	u64 transfers;
-	u64 stuck;		/* only a witness knew of an entry */
-	u64 waits;		/* groups that wait for what is damaged */
+	u64 stuck;		/* groups stuck because only a witness had an entry */
+	u64 waits;		/* groups stuck waiting for damaged data */
 	u64 snapshots;
 	u64 compactions;
 	u64 parts;
 	u64 installs;
 	u64 bare;		/* snapshots that witnesses took */
-	u64 bare_installs;	/* of them those that witnesses got */
-	u64 evicted;		/* entries */
-	u64 passed;		/* at boots */
+	u64 bare_installs;	/* snapshots that witnesses installed */
+	u64 evicted;		/* entries evicted from memory */
+	u64 passed;		/* entries applied and evicted during boot */
 	u64 read_back;
 	u64 read_failed;
-	u64 replayed;		/* images for snapshots */
+	u64 replayed;		/* snapshot images rebuilt by replaying the log */
 };
 
 struct check;
 struct check_apply;
 struct history;
 
-/* The core's own state as of an index: that of all nodes, see core.rst. */
+/* Hash of the core's snapshot image at an index. All nodes must agree on it; see core.rst. */
 struct sim_image {
 	u64 index;
 	u64 hash;
@@ -456,42 +456,42 @@ struct sim {
 	u64 now;
 	u64 order;
 	u64 boots;
-	struct raft_config cfg;	/* without id and incarnation */
+	struct raft_config cfg;	/* settings common to all nodes */
 	u64 disk_delay;
 	u64 log_room;
-	bool each_batch;	/* PERSISTED for each batch of a group */
+	bool each_batch;	/* report PERSISTED per batch, not per write set */
 	bool fuzz;
-	bool cuts;		/* nodes cut logs that are half full */
-	bool ordered;		/* a test had a node campaign: no promise holds */
-	bool slipped;		/* an operator may have made a second history: slip.c */
+	bool cuts;		/* nodes compact logs that are half full */
+	bool ordered;		/* an election was forced, so leases may be broken */
+	bool slipped;		/* an operator error may have forked the log */
 	bool preset_commit;	/* a scenario has set a commit index, perhaps a false one */
-	bool waits;		/* fuzzer: it waits at its end for what is damaged */
-	bool history_alone;	/* must find stale reads and what is applied twice */
-	u64 window;		/* newest entries in memory, U64_MAX: all */
+	bool waits;		/* fuzzer: the group is stuck on damaged data */
+	bool history_alone;	/* only history.c checks client guarantees */
+	u64 window;		/* entries to keep in memory; U64_MAX: all */
 	u32 table;		/* extents of log memory, at most SIM_TABLE */
 	OBSERVED struct sim_node *by_id[SIM_MAX_ID + 1];
-	OBSERVED struct sim_node *nodes[SIM_MAX_ID];	/* ascending ids, but for those put away */
+	OBSERVED struct sim_node *nodes[SIM_MAX_ID];	/* active nodes, sorted by id */
 	u32 n_nodes;
 	struct sim_net net;
 	struct sim_event *heap;
 	u32 n_heap;
 	u32 cap_heap;
-	u32 stalls;		/* disks that hang, to skip the search */
+	u32 stalls;		/* number of stalled disks; 0 saves a search */
 	OBSERVED struct sim_prop *props;
 	struct sim_prop **props_tail;
-	struct history *history;	/* NULL: nobody keeps one */
+	struct history *history;	/* client history, or NULL if not recorded */
 	struct raft_update up;
-	const struct raft_msg *msg;	/* that is being handled, or NULL */
-	u32 accepted;		/* of the last PROPOSE */
+	const struct raft_msg *msg;	/* message being handled, or NULL */
+	u32 accepted;		/* proposals that the last PROPOSE event accepted */
 	u64 first_serial;
 	int refused;
-	bool no_slot;		/* and RAFT_MAX_PENDING is why */
+	bool no_slot;		/* @refused is due to RAFT_MAX_PENDING */
 	struct sim_prop *asked;	/* the read, change or transfer of this step */
-	u64 acked;		/* highest index that anybody was told of */
-	struct sim_image *images;	/* of all indexes of which one was made */
+	u64 acked;		/* highest index acknowledged to any client */
+	struct sim_image *images;	/* one for each index that had a snapshot */
 	u32 n_images;
-	bool trace;		/* print */
-	bool remember;		/* keep the last lines */
+	bool trace;		/* print the trace */
+	bool remember;		/* keep the last trace lines in @ring */
 	/* Records and reports: the checker writes only through these pointers. */
 	struct check *check;
 	struct check_apply *applied;
@@ -499,7 +499,7 @@ struct sim {
 	struct sim_count *count;
 	char *failed;		/* first broken invariant, "" if none */
 	struct sim_ring *ring;
-	struct sim_page *page;	/* the lines go there, too; NULL: nowhere */
+	struct sim_page *page;	/* HTML page that also gets the trace, or NULL */
 };
 
 /* alloc.c */
@@ -528,7 +528,7 @@ void sim_trace_last(const struct sim *s, FILE *to);
 #define sim_traced(s)	((s)->trace || (s)->remember || (s)->page)
 void sim_fail_always(const struct sim *s, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-/* A rule is broken that holds only as long as the operator has made no mistake. */
+/* Report a broken invariant, unless an operator error has voided Raft's guarantees. */
 #define sim_fail(s, ...) ({					\
 	const struct sim *sim_ = (s);				\
 	if (!sim_->slipped)					\
@@ -537,7 +537,7 @@ void sim_fail_always(const struct sim *s, const char *fmt, ...)
 void sim_unkept(const struct sim *s, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* page.c: the same for a browser */
+/* page.c: the trace as an HTML page */
 struct sim_page *sim_page_open(const char *path, const char *title);
 int sim_page_close(struct sim_page *page);
 void sim_page_line(struct sim_page *page, const char *line);

@@ -37,7 +37,7 @@ void sim_trace(const struct sim *s, const char *fmt, ...)
 /**
  * sim_trace_msg() - print a message in one line
  * @s: simulation
- * @what: its event, in words
+ * @what: event name, such as "send" or "drop"
  * @m: the message
  */
 void sim_trace_msg(const struct sim *s, const char *what, const struct raft_msg *m)
@@ -103,7 +103,7 @@ void sim_trace_last(const struct sim *s, FILE *to)
 }
 
 /**
- * sim_fail_always() - an invariant is broken; the first one is kept
+ * sim_fail_always() - report a broken invariant; only the first report is kept
  * @s: simulation
  * @fmt: printf format
  */
@@ -120,12 +120,12 @@ void sim_fail_always(const struct sim *s, const char *fmt, ...)
 }
 
 /**
- * sim_unkept() - a promise to clients is broken
+ * sim_unkept() - report a broken guarantee to clients
  * @s: simulation
  * @fmt: printf format
  *
- * Clients can see this by themselves, so history.c finds it a second time, without knowing the
- * rules.  With @s->history_alone only history.c looks, to show that.
+ * Clients can observe such a violation, so the linearizability check in history.c must find it
+ * independently. To test that check, @s->history_alone suppresses this report.
  */
 void sim_unkept(const struct sim *s, const char *fmt, ...)
 {
