@@ -5,10 +5,10 @@
 #include "world.h"
 
 /**
- * sim_list_apply() - the state machine of a node gets a command
+ * sim_list_apply() - append a command to a node's list of applied commands
  * @n: node
- * @index: of its entry
- * @id: names the command
+ * @index: index of its entry
+ * @id: payload id of the command
  */
 static void sim_list_apply(struct sim_node *n, u64 index, u64 id)
 {
@@ -83,7 +83,7 @@ void sim_apply_passed(struct sim *s, struct sim_node *n, u64 first, u64 last)
 	s->count->passed += last - first + 1;
 }
 
-/* The state machine has the state of index @from, and catches up with its node. */
+/* Replay the commands after @from, until the state machine reaches the node's applied index. */
 void sim_apply_again(struct sim *s, struct sim_node *n, u64 from)
 {
 	struct sim_payload *p;
@@ -96,7 +96,7 @@ void sim_apply_again(struct sim *s, struct sim_node *n, u64 from)
 	}
 }
 
-/* Take over the state of the node's snapshot.  At a @boot it has been loaded already. */
+/* Load the node's snapshot into its state machine. At @boot it is loaded already, so only check. */
 void sim_apply_snapshot(struct sim *s, struct sim_node *n, bool boot)
 {
 	u64 index = n->disk.snap.of.index;

@@ -36,11 +36,11 @@ static struct sim_prop *ask(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_read() - a caller wants to read everything that was acknowledged before
+ * sim_read() - request a read barrier
  * @s: simulation
  * @n: node
- * @name: of the read, or NULL
- * @lease: accept the answer of the leader's lease
+ * @name: name of the read, or NULL
+ * @lease: allow an answer from the leader's lease
  *
  * Return: the read.
  */
@@ -56,11 +56,11 @@ struct sim_prop *sim_read(struct sim *s, struct sim_node *n, const char *name,
 }
 
 /**
- * sim_change() - an operator changes the membership
+ * sim_change() - request a membership change
  * @s: simulation
  * @n: node that is asked
- * @name: of the change, or NULL
- * @change: copied
+ * @name: name of the change, or NULL
+ * @change: the change, which is copied
  *
  * Return: the change.
  */
@@ -77,11 +77,11 @@ struct sim_prop *sim_change(struct sim *s, struct sim_node *n, const char *name,
 }
 
 /**
- * sim_transfer() - an operator wants another leader
+ * sim_transfer() - request a leadership transfer
  * @s: simulation
  * @n: node that is asked
- * @name: of the transfer, or NULL
- * @target: node to lead, 0 for the best
+ * @name: name of the transfer, or NULL
+ * @target: new leader, or 0 for the best successor
  *
  * Return: the transfer.
  */
@@ -95,9 +95,9 @@ struct sim_prop *sim_transfer(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_ask_text() - a request, in words
+ * sim_ask_text() - describe a request
  * @p: read, change or transfer
- * @buf: for the words
+ * @buf: output buffer
  * @size: bytes of @buf
  *
  * Return: @buf.
@@ -202,7 +202,7 @@ static bool is_abort(const struct sim_prop *p)
 	       p->change->item[0].op == RAFT_OP_ABORT;
 }
 
-/* The change, abort or transfer that a node has under way. */
+/* The node's slot for a pending request of this kind: change, abort or transfer. */
 static struct sim_prop **under_way(struct sim_node *n, const struct sim_prop *p)
 {
 	if (p->kind == SIM_TRANSFER)
@@ -210,7 +210,7 @@ static struct sim_prop **under_way(struct sim_node *n, const struct sim_prop *p)
 	return is_abort(p) ? &n->abort : &n->change;
 }
 
-/* The core accepted the request.  It may be decided in this step already. */
+/* Record whether the core accepted or refused a new request. The same step may complete it. */
 static void begin(struct sim *s, struct sim_node *n, struct sim_prop *p)
 {
 	struct sim_prop **slot = under_way(n, p);
@@ -299,7 +299,7 @@ void sim_ask_update(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_ask_lost() - a node forgets its callers, whose outcomes are set already
+ * sim_ask_lost() - clear a node's pending requests, whose outcomes are already set
  * @n: node
  */
 void sim_ask_lost(struct sim_node *n)

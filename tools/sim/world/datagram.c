@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * datagram.c - messages travel as the datagrams of the module.
+ * datagram.c - sends messages as datagrams, through the real kmod/transport.
  *
- * Between two nodes is the real kmod/transport.  Each datagram is lost,
- * doubled or late on its own, and passes the interfaces and queues of
- * line.c.  Their bytes are zeroes: what a message says is in struct sim_msg, to
- * which each part of it refers.  In a group with a key they are sealed, and a copy counts
- * once.
+ * Each datagram is lost, duplicated or delayed independently, and passes the interfaces and queues
+ * of line.c. Datagrams carry only zeroes as data, plus a reference to the struct sim_msg with the
+ * real content. If the group has a key, datagrams are sealed and duplicates are rejected.
  *
- * The thread of a paused node still puts messages together; they wait in its inbox.
+ * A paused node still reassembles messages, which then wait in its inbox.
  */
 #include <stdlib.h>
 
@@ -24,22 +22,22 @@ struct sim_gram {
 };
 
 /*
- * What one node knows of the datagrams from and to another.  Each counts what it sealed by
- * itself here, which is as good as one count for all.
+ * A node's transport state for one peer. Sealed datagrams are numbered per peer here, which works
+ * as well as one counter for all peers.
  */
 struct sim_end {
 	struct raft_frag_peer peer;
 	struct raft_frag_mem mem;
 	struct raft_replay_window seen;
 	u64 sealed[2];
-	struct raft_window fixed;	/* for a released core, which has no window */
-	u64 timer;		/* peer.queue.due by the clock of the world, or 0 */
+	struct raft_window fixed;	/* for a released core without a congestion window */
+	u64 timer;		/* peer.queue.due in simulation time, or 0 */
 };
 
 static const u8 zeroes[RAFT_MAX_MSG_BYTES];
 static const struct raft_key key = { .id = 0x6b657921, .secret = "the key of simulated groups" };
 
-/* Bytes of a message in a datagram. */
+/* The number of message bytes that fit into one datagram. */
 static u32 part_of(const struct sim *s)
 {
 	return s->net.sealed ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
@@ -56,7 +54,7 @@ static struct sim_end *end_of(struct sim *s, u32 id, u32 other)
 	return *end;
 }
 
-/* The monotonic clock of a node, which its core uses for the same window. */
+/* The node's monotonic clock. Core and transport must time the congestion window alike. */
 static u64 clock_of(const struct sim *s, u32 id)
 {
 	return sim_clock(s, s->by_id[id]) - s->by_id[id]->asleep;
@@ -74,7 +72,7 @@ static struct raft_window *window_of(struct sim *s, u32 id, u32 other)
 }
 
 /**
- * sim_datagram_forget() - a node forgets what it knows of datagrams
+ * sim_datagram_forget() - discard a node's transport state
  * @s: simulation
  * @id: the node
  */
@@ -105,7 +103,7 @@ static void fly(struct sim *s, const struct sim_gram *g, struct sim_msg *msg, u6
 
 	ev.time = leaves + sim_range(s, net->delay_min, net->delay_max);
 	ev.time += net->line[g->from].delay + net->line[g->to].delay;
-	/* Those behind it overtake it. */
+	/* Delay the datagram so that later ones overtake it. */
 	if (sim_chance(s, net->reorder))
 		ev.time += sim_range(s, 1, 4 * net->delay_max + 1000000);
 	ev.gram = sim_alloc(sizeof(*g));
@@ -127,7 +125,7 @@ static bool is_lost(struct sim *s, const struct sim_gram *g)
 	       sim_chance(s, net->loss + net->line[g->from].loss + net->line[g->to].loss);
 }
 
-/* @msg: of which it is a part, NULL if it asks for some. */
+/* Transmit @g. It is a fragment of @msg or, if @msg is NULL, a request for fragments. */
 static void put(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 {
 	u64 leaves;
@@ -145,7 +143,7 @@ static void put(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 		fly(s, g, msg, leaves);
 }
 
-/* Lays a datagram into @g, sealed if the group has a key. */
+/* Encode a datagram into @g, sealed if the group has a key. */
 static void lay(struct sim *s, struct sim_gram *g,
 		const struct raft_frag_out *part, bool bulk)
 {
@@ -162,7 +160,7 @@ static void lay(struct sim *s, struct sim_gram *g,
 			   ++end->sealed[bulk] | (bulk ? RAFT_SEAL_BULK : 0), 0);
 }
 
-/* False if it came before. */
+/* Open @g if it is sealed. Returns false if the replay window rejects it. */
 static bool unseal(struct sim *s, struct sim_gram *g, const struct raft_frag *f)
 {
 	struct raft_replay_window *seen;
@@ -200,7 +198,7 @@ static void put_part(struct sim *s, struct sim_msg *msg,
 	put(s, &g, msg);
 }
 
-/* As raft_gso_send() does it. */
+/* Send the fragments that @b selects, as raft_gso_send() does. */
 static void burst(struct sim *s, struct sim_msg *msg,
 		  const struct raft_frag_burst *b)
 {
@@ -267,9 +265,9 @@ static void send_long(struct sim *s, struct raft_frag_peer *p,
 }
 
 /**
- * sim_datagram_send() - the datagrams of a message leave
+ * sim_datagram_send() - send a message as datagrams
  * @s: simulation
- * @msg: the message; the caller's reference stays the caller's
+ * @msg: the message; the caller keeps its reference
  */
 void sim_datagram_send(struct sim *s, struct sim_msg *msg)
 {
@@ -298,8 +296,8 @@ void sim_datagram_send(struct sim *s, struct sim_msg *msg)
 }
 
 /*
- * The module encodes it again.  That is right if the entries are those that were sent,
- * and cannot be done if they are gone.
+ * The module re-encodes a message to retransmit it. Check that this yields the original entries.
+ * Returns false if they are no longer available.
  */
 static bool encode_again(struct sim *s, const struct sim_msg *msg)
 {
@@ -307,7 +305,7 @@ static bool encode_again(struct sim *s, const struct sim_msg *msg)
 	struct raft_entry e;
 	u32 i;
 
-	/* Version 24b59c5 would send the entries that a later leader has put there. */
+	/* Version 24b59c5 would resend entries that a later leader has overwritten. */
 	if (n->released && sim_released_is_24b59c5 && n->st.term != msg->m.term)
 		return false;
 	for (i = 0; i < msg->m.n_entries && msg->m.type != RAFT_MSG_SNAPSHOT; i++) {
@@ -374,7 +372,7 @@ static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 		answer(s, p, &f);
 	else
 		add(s, p, &f, msg);
-	/* It may have failed meanwhile; it has not crashed. */
+	/* Delivery may have made the node fail, but only a crash frees @p. */
 	len = raft_frag_ask(p, &f, clock_of(s, n->id), n->incarnation, &ask);
 	if (len) {
 		part.h = ask.h;

@@ -2,9 +2,9 @@
 /*
  * disk.c - the write-ahead log of a simulated node, and its faults.
  *
- * Batches become durable in order.  One group of them is in flight at a time, and later ones gather
- * for the next group, as in kmod/wal/writer.c.  A write has units: the hard state, the truncation,
- * and each entry.  After a crash only the first units of the group in flight are there.
+ * Batches become durable in order. One write set is in flight at a time, and later batches gather
+ * for the next, as in kmod/wal/writer.c. A write consists of atomic units: the hard state, the
+ * truncation, the base, and each entry. Only a prefix of the units in flight survives a crash.
  */
 #include <stdlib.h>
 
@@ -46,7 +46,7 @@ static struct sim_write *new_write(struct sim_node *n,
 }
 
 /**
- * sim_disk_room() - room in the log
+ * sim_disk_room() - free space in the log
  * @n: node
  *
  * Return: bytes, as in struct raft_event; U64_MAX if the disk is not limited.
@@ -84,7 +84,7 @@ static void queue(struct sim *s, struct sim_node *n, struct sim_write *w)
 }
 
 /**
- * sim_disk_submit() - a batch of the core goes to the log
+ * sim_disk_submit() - queue a batch from the core for writing
  * @s: simulation
  * @n: node
  * @p: the batch
@@ -107,7 +107,7 @@ void sim_disk_submit(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_disk_part() - store a part of a snapshot, or make the snapshot current
+ * sim_disk_part() - queue a snapshot chunk or a snapshot installation
  * @s: simulation
  * @n: node
  * @up: with RAFT_UP_CHUNK or RAFT_UP_INSTALL
@@ -155,7 +155,7 @@ static void start_read(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_start() - begin the next write, with all batches that wait
+ * sim_disk_start() - start writing all queued batches
  * @s: simulation
  * @n: node
  */
@@ -219,7 +219,7 @@ static u64 term_at(const struct sim_disk *d, u64 index)
 	return index > d->base && index <= d->n ? d->e[index - 1].term : 0;
 }
 
-/* See struct raft_persist. */
+/* Move the base of the log on disk, as struct raft_persist describes. */
 static void durable_base(struct sim *s, struct sim_node *n, u64 base, u64 term)
 {
 	struct sim_disk *d = &n->disk;
@@ -251,7 +251,7 @@ static void durable_base(struct sim *s, struct sim_node *n, u64 base, u64 term)
  * sim_disk_lacks() - does a disk lack entries that were durable?
  * @d: the disk
  *
- * Return: true if so: kmod/core/data_loss.c.
+ * Return: true if so. See kmod/core/data_loss.c.
  */
 bool sim_disk_lacks(const struct sim_disk *d)
 {
@@ -268,13 +268,13 @@ bool sim_disk_lacks(const struct sim_disk *d)
 					  last < d->hs.reach;
 }
 
-/* Remember the entries that were durable, and acknowledged, before they are lost. */
+/* Record the durable entries before they are lost: the checker still counts them in quorums. */
 static void remember(struct sim *s, struct sim_node *n)
 {
 	struct sim_disk *d = &n->disk;
 	u32 i, last = (u32)max_t(u64, d->n, d->snap.of.index);
 
-	/* If the node had not recovered from the last loss, keep the older memory. */
+	/* If the node has not recovered from its previous loss, keep the older record. */
 	if (!last || (n->n_lost && d->hs.reach < RAFT_REACH_NEW &&
 		      sim_disk_lacks(d)))
 		return;
@@ -289,9 +289,9 @@ static void remember(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_corrupt() - an entry cannot be read from the next boot on
+ * sim_disk_corrupt() - make an entry on disk unreadable
  * @n: node
- * @index: the entry, on its disk
+ * @index: index of the entry
  */
 void sim_disk_corrupt(struct sim_node *n, u64 index)
 {
@@ -302,12 +302,11 @@ void sim_disk_corrupt(struct sim_node *n, u64 index)
 }
 
 /**
- * sim_disk_found() - a boot finds the damage
+ * sim_disk_found() - handle a corrupt entry at boot
  * @s: simulation
  * @n: node whose disk is corrupt, booting
  *
- * All entries after the damage are lost, too.  The hard state tells how far the log went, until it
- * is written again.
+ * All later entries are lost, too. The hard state records how far the log once reached.
  */
 void sim_disk_found(struct sim *s, struct sim_node *n)
 {
@@ -328,11 +327,11 @@ void sim_disk_found(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_forget() - a boot finds no hard state
+ * sim_disk_forget() - handle a corrupt hard state at boot
  * @s: simulation
  * @n: node whose hard state cannot be read, booting
  *
- * The log still tells a term that the node has reached, but not its votes.
+ * The last log entry gives a lower bound for the term, but the vote is lost.
  */
 void sim_disk_forget(struct sim *s, struct sim_node *n)
 {
@@ -349,7 +348,7 @@ void sim_disk_forget(struct sim *s, struct sim_node *n)
 	s->count->forgot++;
 }
 
-/* Make the first @units of a batch durable.  Returns how many it has. */
+/* Make the first @units atomic units of @w durable. Returns the total number of units in @w. */
 static u64 make_durable(struct sim *s, struct sim_node *n,
 			const struct sim_write *w, u64 units)
 {
@@ -414,7 +413,7 @@ void sim_disk_read(struct sim *s, struct sim_node *n,
 	start_read(s, n);
 }
 
-/* Sometimes nothing can be read.  That only takes longer. */
+/* Read the requested entries. In random runs one read in 16 fails, which must only cause delay. */
 static void fill(struct sim *s, const struct sim_disk *d, struct sim_msg *msg)
 {
 	struct raft_msg *m = &msg->m;
@@ -452,10 +451,10 @@ static void read_late(struct sim *s, struct sim_node *n, struct sim_msg *msg)
 }
 
 /**
- * sim_disk_read_done() - entries were read
+ * sim_disk_read_done() - complete a read of log entries
  * @s: simulation
  * @n: node
- * @ev: the event.  With a message it is a late copy, which the core must ignore
+ * @ev: the event; if it has a message, it is a late duplicate that the core must ignore
  */
 void sim_disk_read_done(struct sim *s, struct sim_node *n,
 			const struct sim_event *ev)
@@ -529,13 +528,13 @@ static void write_failed(struct sim *s, struct sim_node *n)
 	sim_trace(s, "node %u: write error %d", n->id, item.error);
 	s->count->disk_failures++;
 	n->disk.dead = true;
-	/* How much of it is on the disk is unknown. */
+	/* Any prefix of a failed write may have reached the disk. */
 	sim_disk_crash(s, n, s->fuzz ?
 		       sim_range(s, 0, sim_disk_units(n)) : 0);
 	sim_item(s, n, &item);
 }
 
-/* A report never covers a truncation, which may have removed its entry. */
+/* Does the next batch truncate? Then report durable entries first, before they may be removed. */
 static bool is_cut_next(const struct sim_disk *d)
 {
 	return d->head && d->head->kind == SIM_BATCH &&
@@ -543,10 +542,10 @@ static bool is_cut_next(const struct sim_disk *d)
 }
 
 /**
- * sim_disk_done() - the group in flight is durable
+ * sim_disk_done() - complete the write set in flight
  * @s: simulation
  * @n: node
- * @token: names the flight; an older one ended in a crash or a stall
+ * @token: identifies the write set; a stale token, from before a crash or stall, is ignored
  */
 void sim_disk_done(struct sim *s, struct sim_node *n, u64 token)
 {
@@ -594,10 +593,10 @@ void sim_disk_done(struct sim *s, struct sim_node *n, u64 token)
 }
 
 /**
- * sim_disk_stall() - the disk hangs
+ * sim_disk_stall() - stall a node's disk
  * @s: simulation
  * @n: node
- * @until: ns
+ * @until: time when the stall ends, in ns
  */
 void sim_disk_stall(struct sim *s, struct sim_node *n, u64 until)
 {
@@ -607,7 +606,7 @@ void sim_disk_stall(struct sim *s, struct sim_node *n, u64 until)
 }
 
 /**
- * sim_disk_ok() - all faults of a disk end
+ * sim_disk_ok() - clear the faults of a node's disk
  * @s: simulation
  * @n: node
  */
@@ -626,7 +625,7 @@ void sim_disk_ok(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_units() - parts of the write in flight
+ * sim_disk_units() - count the atomic units of the write set in flight
  * @n: node
  *
  * Return: their number, 0 if nothing is in flight.
@@ -646,10 +645,10 @@ u64 sim_disk_units(const struct sim_node *n)
 }
 
 /**
- * sim_disk_crash() - the write in flight ends half-way, and later ones are lost
+ * sim_disk_crash() - tear the write in flight, and discard the queued writes
  * @s: simulation
  * @n: node
- * @units: units of the write in flight that are on the disk
+ * @units: number of atomic units that reach the disk
  */
 void sim_disk_crash(struct sim *s, struct sim_node *n, u64 units)
 {
@@ -677,7 +676,7 @@ void sim_disk_crash(struct sim *s, struct sim_node *n, u64 units)
 }
 
 /**
- * sim_disk_wipe() - a new, empty disk
+ * sim_disk_wipe() - erase a node's disk
  * @s: simulation
  * @n: node that does not run
  */

@@ -6,7 +6,7 @@
 
 #include "world.h"
 
-/* Extents are used again, because each boot would cost megabytes. */
+/* Free list of extents. Without it, each boot would allocate megabytes. */
 static struct spare_extent {
 	struct spare_extent *next;
 } *spare_extents;
@@ -28,7 +28,7 @@ struct raft_extent *sim_extent_get(void)
 
 /**
  * sim_extent_put() - a log no longer needs an extent
- * @extent: of sim_extent_get()
+ * @extent: extent from sim_extent_get()
  */
 void sim_extent_put(struct raft_extent *extent)
 {

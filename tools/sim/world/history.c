@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * history.c - the history of what clients saw in a simulation, judged by tests/lincheck.
+ * history.c - records client operations, and checks their linearizability with tests/lincheck.
  *
- * Each proposal belongs to a client that writes, appends, or compares and swaps.  Each read looks
- * at all objects (machine.c) as soon as its answer is there.  In the end there must be an order of
- * these operations that explains all answers.  This check needs no knowledge of the protocol: it
- * is the promise itself.
+ * Each proposal is a write, an append or a compare-and-swap (CAS). Each read examines the objects
+ * of machine.c as soon as its barrier completes. In the end, some order of these operations must
+ * explain all results.
  *
- * Owns the operations.  Never looks at a log, a role or a commit index, and leaves the verdict to
- * lincheck.  It has random numbers of its own, so that a seed does the same with and without
- * clients.
+ * The check is independent of the protocol: it uses no logs, roles or commit indexes. Operations
+ * have their own random numbers, so a seed behaves the same with and without a history.
  *
- * If a client repeats its command in a session, all copies are one operation, from the first call
- * to the first answer.  No value is written twice.  With cas the search can take long, so such a
- * register is replaced by another one after a few operations.
+ * Retries within a session count as one operation, from the first call to the first answer. No
+ * value is written twice. CAS makes the search expensive, so each CAS register is used for only a
+ * few operations.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -21,8 +19,8 @@
 #include "../../../tests/lincheck/lincheck.h"
 #include "world.h"
 
-#define PER_REGISTER	12	/* commands for one register with cas */
-#define LIMIT		1000000	/* steps of the search; a seed needs a thousand */
+#define PER_REGISTER	12	/* commands per compare-and-swap register */
+#define LIMIT		1000000	/* limit on search steps; a seed needs about 1000 */
 
 static const enum lin_model models[] = { LIN_REGISTER, LIN_LIST };
 static const char *const names[] = { "register", "list" };
@@ -32,14 +30,14 @@ static const char *const kinds[] = {
 	[LIN_APPEND] = "append",
 };
 
-/* A command, with all its copies. */
+/* A client's command, including all its retries. */
 struct sim_op {
-	struct sim_op *next;	/* older */
+	struct sim_op *next;	/* next older operation */
 	struct lin_op lin;
 	u64 client;		/* its session, 0 if none */
 	u64 serial;
 	u32 copies;
-	u32 failed;		/* copies that were certainly never applied; set at the end */
+	u32 failed;		/* attempts known to have failed; counted at the end */
 	bool told;
 };
 
@@ -49,9 +47,9 @@ struct history {
 	u32 lines[ARRAY_SIZE(models)];
 	struct sim_op *ops;
 	u64 n_ops;
-	u64 n_cas;		/* commands for registers with cas */
+	u64 n_cas;		/* commands so far on compare-and-swap registers */
 	u64 time;
-	bool last;		/* this is the last read of each object */
+	bool last;		/* final phase: reads cover every object */
 	char *why;
 };
 
@@ -71,8 +69,8 @@ static FILE *out_open(const char *path, u32 m)
 }
 
 /**
- * history_new() - a history without operations
- * @path: also written to the files @path.register and @path.list, or NULL
+ * history_new() - allocate an empty history
+ * @path: if not NULL, also write the history to @path.register and @path.list
  *
  * Return: the history.
  */
@@ -91,7 +89,7 @@ struct history *history_new(const char *path)
 }
 
 /**
- * history_free() - forget everything
+ * history_free() - free a history and close its files
  * @h: history, or NULL
  */
 void history_free(struct history *h)
@@ -117,8 +115,8 @@ void history_free(struct history *h)
 }
 
 /*
- * The time of the trace.  Events of one instant happen one after the other, and the checker must
- * know their order.  So no two calls or returns have the same time.
+ * The trace time, made strictly increasing. Simultaneous events still run in sequence, and the
+ * linearizability checker must see their order.
  */
 static u64 now(struct sim *s)
 {
@@ -142,7 +140,7 @@ static void tell(struct sim *s, u32 m, struct lin_op *op)
 		sim_fail(s, "history: %s", wrong);
 }
 
-/* A client does not expect a certain value back, so a guess may be right or wrong. */
+/* Draw a write or a CAS. A CAS expects one of the last two proposed values, so it may fail. */
 static void draw_cas(struct history *h, u64 dice, struct sim_command *c)
 {
 	const struct sim_op *op = h->ops;
@@ -216,9 +214,9 @@ static struct sim_op *op_find(struct sim *s, const struct sim_prop *p)
 }
 
 /**
- * history_propose() - a client proposes a command
+ * history_propose() - record the start of a client's command
  * @s: simulation; nothing happens if it has no history
- * @p: the proposal, before its node gets it.  Its payload gets the command for the state machines
+ * @p: the proposal, not yet submitted; its payload is filled with the state machine command
  */
 void history_propose(struct sim *s, struct sim_prop *p)
 {
@@ -243,9 +241,9 @@ void history_propose(struct sim *s, struct sim_prop *p)
 }
 
 /**
- * history_told() - a client is told that its proposal is applied
+ * history_told() - record that a client's proposal was acknowledged
  * @s: simulation
- * @n: the node that tells
+ * @n: the acknowledging node
  * @p: the proposal, with the index where it was applied
  */
 void history_told(struct sim *s, const struct sim_node *n,
@@ -314,12 +312,13 @@ static void look(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * history_answered() - a client may read, and does so
+ * history_answered() - read the objects after a read barrier, and record the results
  * @s: simulation
  * @n: the node that answers
  * @p: the read, with its index
  *
- * A client can read only what the node has applied.  If it is told too early, it reads too little.
+ * A client sees only the state that the node has applied, so a premature answer shows up as a stale
+ * read.
  */
 void history_answered(struct sim *s, const struct sim_node *n,
 		      const struct sim_prop *p)
@@ -353,7 +352,7 @@ void history_last(struct sim *s)
 		s->history->last = true;
 }
 
-/* An operation without an answer may have happened, unless all its copies failed. */
+/* Pass all commands to lincheck. An unanswered one may have run, unless every attempt failed. */
 static void ops_tell(struct sim *s)
 {
 	const struct sim_prop *p;
@@ -371,11 +370,11 @@ static void ops_tell(struct sim *s)
 }
 
 /**
- * history_judge() - is there an order that explains all answers?
- * @s: simulation, at its end; failed if there is none, see history_why()
+ * history_judge() - check that the client history is linearizable
+ * @s: finished simulation; marked as failed on a violation, see history_why()
  *
- * Nothing happens if it has no history.  If no client could read at the end, there may be too many
- * possible orders to try them all.
+ * Does nothing without a history. If the group was stuck and could not serve the final reads, the
+ * search may hit its limit, which is then not a failure.
  */
 void history_judge(struct sim *s)
 {
@@ -400,10 +399,10 @@ void history_judge(struct sim *s)
 }
 
 /**
- * history_why() - why there is no order
+ * history_why() - explain a failed linearizability check
  * @s: simulation
  *
- * Return: lines of text, empty if there was no verdict or a good one.
+ * Return: lines of text, or "" if the check passed or did not run.
  */
 const char *history_why(const struct sim *s)
 {

@@ -2,9 +2,8 @@
 /*
  * line.c - link rates and drop-tail queues.
  *
- * A packet leaves through its sender's interface, whose queue is unlimited. If the sender or the
- * receiver is behind a line, the packet also passes that line, which has one queue of limited size
- * for each direction.
+ * A packet leaves through its sender's interface, whose queue is unlimited. The sender or the
+ * receiver may also be behind a "line": a bottleneck link with a bounded queue in each direction.
  */
 #include "world.h"
 
@@ -16,7 +15,7 @@ static u64 transmit_ns(u64 bytes, u64 rate)
 	return (u64)((double)bytes * 8e9 / (double)rate);
 }
 
-/* Put node @id behind a line of @rate bit/s, with queues of @queue bytes. Rate 0 removes it. */
+/* Put node @id behind a bottleneck of @rate bit/s (0: none), with queues of @queue bytes. */
 void sim_line_set(struct sim *s, u32 id, u64 rate, u64 queue)
 {
 	s->net.line[id].rate = rate;
@@ -50,8 +49,8 @@ bool sim_line_send(struct sim *s, u32 id, u32 len, u64 *time)
 }
 
 /*
- * The packet of @ev, with @len bytes, has reached the line of node @id. With SIM_LINE_QUEUED, the
- * event happens again once the packet has passed the line.
+ * Pass the packet of @ev, with @len bytes, through the bottleneck of receiver @id. If the result is
+ * SIM_LINE_QUEUED, the event fires again when the packet leaves the queue.
  */
 enum sim_line_result sim_line_receive(struct sim *s, u32 id, u32 len, const struct sim_event *ev)
 {

@@ -2,9 +2,9 @@
 /*
  * machine.c - the state machine of a simulated node: a list that only grows, and registers.
  *
- * It trusts its node, and applies a command twice if the core says so twice.  It keeps all
- * versions of its objects, so that a reader sees them as of its read index.  With newer versions a
- * read index that promises too little would stay hidden.
+ * The state machine does not deduplicate: if the core applies a command twice, so does it. It keeps
+ * all versions of its objects, so that a reader sees them as of its read index. Reading the newest
+ * version would hide a read index that is too low.
  *
  * Nothing survives a crash: a boot applies the log again.
  */
@@ -14,7 +14,7 @@
 #include "world.h"
 
 /**
- * machine_reset() - the node boots: all objects are empty again
+ * machine_reset() - empty all objects
  * @m: state machine
  */
 void machine_reset(struct sim_machine *m)
@@ -23,7 +23,7 @@ void machine_reset(struct sim_machine *m)
 }
 
 /**
- * machine_free() - end of the world
+ * machine_free() - free the memory of a state machine
  * @m: state machine
  */
 void machine_free(struct sim_machine *m)
@@ -49,10 +49,10 @@ static u32 after(const struct sim_machine *m, u64 index)
 /**
  * machine_at() - an object as of an index
  * @m: state machine
- * @object: its number
- * @index: of the log
+ * @object: object id
+ * @index: log index
  *
- * Return: its version.  It lacks commands that the node has not applied.
+ * Return: the object's version, which reflects only commands that the node has applied.
  */
 struct sim_version machine_at(const struct sim_machine *m, u64 object, u64 index)
 {
@@ -71,7 +71,7 @@ struct sim_version machine_at(const struct sim_machine *m, u64 object, u64 index
 /**
  * machine_result() - the result of a command
  * @m: state machine
- * @index: of the command
+ * @index: index of the command
  *
  * Return: the version that it made, NULL if the node did not apply it.
  */
@@ -85,8 +85,8 @@ const struct sim_version *machine_result(const struct sim_machine *m, u64 index)
 /**
  * machine_list() - the elements of the list as of an index
  * @m: state machine
- * @index: of the log
- * @elements: filled with as many as machine_at() counts
+ * @index: log index
+ * @elements: output array, sized by the count from machine_at()
  */
 void machine_list(const struct sim_machine *m, u64 index, u64 *elements)
 {
@@ -100,7 +100,7 @@ void machine_list(const struct sim_machine *m, u64 index, u64 *elements)
 /**
  * machine_apply() - apply a command
  * @m: state machine
- * @index: of the command, larger than all before
+ * @index: index of the command, larger than all before
  * @c: the command; ignored if it is not for the state machine
  */
 void machine_apply(struct sim_machine *m, u64 index, const struct sim_command *c)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * net.c - messages between simulated nodes, and faults on their way.
+ * net.c - message delivery and network faults.
  *
- * A cut link loses a message.  Else the first drop or hold that matches takes it.  Else it may be
- * lost, doubled or delayed.  A link keeps the order of its messages, except when the simulated
- * weather reorders them.  Where datagrams are simulated, these faults happen to them: datagram.c.
+ * A message on a cut link is lost. Otherwise the first matching drop or hold rule takes it. Any
+ * other message may be lost, duplicated or delayed at random. Links are FIFO unless reordering is
+ * enabled. If datagrams are simulated, datagram.c applies the random faults to each datagram
+ * instead.
  */
 #include <stdlib.h>
 
@@ -41,7 +42,7 @@ struct sim_msg *sim_msg_new(u32 n_entries)
 }
 
 /**
- * sim_msg_put() - give a reference back
+ * sim_msg_put() - drop a reference to a message
  * @msg: message
  */
 void sim_msg_put(struct sim_msg *msg)
@@ -99,7 +100,7 @@ static void fly(struct sim *s, struct sim_msg *msg, bool may_reorder)
 		delay = sim_range(s, net->delay_min, net->delay_max);
 	ev.time = s->now + delay;
 	if (may_reorder && sim_chance(s, net->reorder)) {
-		/* Later messages overtake it. */
+		/* Delay the message so that later ones overtake it. */
 		ev.time += sim_range(s, 1, 4 * net->delay_max + 1000000);
 	} else {
 		ev.time = max(ev.time, *floor);
@@ -144,7 +145,7 @@ static bool taken(struct sim *s, struct sim_msg *msg)
  * sim_send() - a message leaves a node
  * @s: simulation
  * @from: sender
- * @m: message of the step just done
+ * @m: message from the core's latest step
  */
 void sim_send(struct sim *s, struct sim_node *from, const struct raft_msg *m)
 {
@@ -206,11 +207,11 @@ void sim_deliver(struct sim *s, struct sim_msg *msg)
 }
 
 /**
- * sim_link() - cut or mend one direction of a link
+ * sim_link() - cut or restore one direction of a link
  * @s: simulation
  * @from: sender
  * @to: receiver
- * @up: mend
+ * @up: true to restore, false to cut
  */
 void sim_link(struct sim *s, u32 from, u32 to, bool up)
 {
@@ -235,9 +236,9 @@ void sim_isolate(struct sim *s, u32 id)
 }
 
 /**
- * sim_rule_add() - begin a drop or hold
+ * sim_rule_add() - add a rule that drops or holds messages
  * @s: simulation
- * @name: of a hold, NULL for a drop
+ * @name: name of a hold, or NULL for a drop
  * @msg: enum raft_msg_type, 0 for any
  * @from: sender, 0 for any
  * @to: receiver, 0 for any
@@ -274,7 +275,7 @@ static struct sim_rule *named(struct sim_rule *rule, const char *name)
 /**
  * sim_rule_find() - the latest hold of that name
  * @s: simulation
- * @name: of the hold
+ * @name: name of the hold
  *
  * Return: the hold, NULL if there is none.
  */
@@ -341,7 +342,7 @@ static void rule_free(struct sim_rule *rule)
 }
 
 /**
- * sim_heal() - mend all links, end all drops
+ * sim_heal() - restore all links and remove all drop rules
  * @s: simulation
  */
 void sim_heal(struct sim *s)
@@ -371,7 +372,7 @@ static void rules_free(struct sim_rule *rule)
 }
 
 /**
- * sim_net_free() - end of the world for messages
+ * sim_net_free() - free the transport state and all rules
  * @s: simulation
  */
 void sim_net_free(struct sim *s)

@@ -9,12 +9,12 @@
 
 #include "world.h"
 
-#define MAX_UPTIME	20000000000ULL	/* ns that a machine runs before its node boots */
+#define MAX_UPTIME	20000000000ULL	/* maximum uptime when a node starts, ns */
 
 bool sim_released_is_24b59c5;
 
 /**
- * sim_node() - the node with an id, made if there is none
+ * sim_node() - look up a node, and create it if necessary
  * @s: simulation
  * @id: 1 to SIM_MAX_ID
  *
@@ -44,7 +44,7 @@ struct sim_node *sim_node(struct sim *s, u32 id)
 /**
  * sim_put_away() - take a node out of the simulation
  * @s: simulation
- * @n: node that does not run, or is paused: then it continues when it comes back
+ * @n: stopped or paused node; a paused node can resume after sim_bring_back()
  */
 void sim_put_away(struct sim *s, struct sim_node *n)
 {
@@ -95,7 +95,7 @@ static void stop_itself(struct sim *s, struct sim_node *n, const char *why)
 			 n->id, why);
 }
 
-/* Convert a deadline to the clock of the world. */
+/* Convert the node's deadline from its own clock to simulation time. */
 static void arm(struct sim_node *n)
 {
 	u64 clock = n->wake + n->asleep;
@@ -115,10 +115,10 @@ static void arm(struct sim_node *n)
 }
 
 /**
- * sim_skew() - give the clocks of a node another rate
+ * sim_skew() - change the rate of a node's clocks
  * @s: simulation
  * @n: node whose machine is not suspended
- * @skew: how much too fast they are, in millionths
+ * @skew: rate error in ppm; positive is fast
  */
 void sim_skew(struct sim *s, struct sim_node *n, s32 skew)
 {
@@ -129,7 +129,7 @@ void sim_skew(struct sim *s, struct sim_node *n, s32 skew)
 		arm(n);
 }
 
-/* Does @out answer the request of this step, with neither a lease nor a round? */
+/* Does @out answer this step's read request at once, without a lease or a heartbeat round? */
 static bool is_direct_read(const struct sim *s, const struct sim_node *n,
 			   const struct raft_status *old, const struct raft_msg *out)
 {
@@ -184,7 +184,7 @@ static void apply_update(struct sim *s, struct sim_node *n)
  * sim_evict() - evict entries from the memory of a node
  * @s: simulation
  * @n: node that runs
- * @index: last one
+ * @index: last index to evict
  *
  * Return: as raft_evict(), but never -EAGAIN.
  */
@@ -209,7 +209,7 @@ int sim_evict(struct sim *s, struct sim_node *n, u64 index)
 	return 0;
 }
 
-/* Evict everything that may leave, except the newest entries. */
+/* The last index to evict: keep the newest s->window entries, and all entries after @may. */
 static u64 too_old(const struct sim *s, u64 last, u64 may)
 {
 	return last > s->window ? min(last - s->window, may) : 0;
@@ -255,7 +255,7 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		evict(s, n);
 		if (s->failed[0])
 			return;
-		/* This update may decide the proposals already, not only the next one. */
+		/* Save the result of the proposal before a further step overwrites the update. */
 		if (ev->type == RAFT_EV_PROPOSE) {
 			s->accepted = s->up.accepted;
 			s->first_serial = s->up.first_serial;
@@ -269,7 +269,7 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		s->asked = NULL;
 		if (again++ > 10000)
 			sim_fail_always(s, "node %u asks for one more step for ever", n->id);
-		/* Before a TICK looks at deadlines, the node reads its inbox. */
+		/* A resumed node must drain its inbox before a TICK checks deadlines. */
 	} while ((s->up.flags & RAFT_UP_AGAIN) && !n->inbox);
 }
 
@@ -304,10 +304,10 @@ static void item_keep(struct sim_node *n, const struct sim_item *item)
 }
 
 /**
- * sim_item() - something arrives at a node, which handles it now or when it is resumed
+ * sim_item() - deliver an event to a node, or queue it if the node is paused
  * @s: simulation
  * @n: node that runs
- * @item: copied; its message gets a reference
+ * @item: the event; queuing copies it and takes a reference to its message
  */
 void sim_item(struct sim *s, struct sim_node *n, const struct sim_item *item)
 {
@@ -374,11 +374,11 @@ void sim_item(struct sim *s, struct sim_node *n, const struct sim_item *item)
 }
 
 /**
- * sim_campaign() - end the election time-out of a node now
+ * sim_campaign() - fire a node's election timer now
  * @s: simulation
  * @n: node that runs
  *
- * The node may have promised a leader not to vote, and its clock does not say that this is over.
+ * This may break the node's vote lease, so leases are no longer checked afterwards.
  */
 void sim_campaign(struct sim *s, struct sim_node *n)
 {
@@ -417,7 +417,7 @@ void sim_pause(struct sim *s, struct sim_node *n)
 /**
  * sim_suspend() - stop a whole machine, with its monotonic clock
  * @s: simulation
- * @n: node that runs; sim_resume() ends it
+ * @n: running node; sim_resume() wakes it
  */
 void sim_suspend(struct sim *s, struct sim_node *n)
 {
@@ -433,7 +433,7 @@ static void sleep_ends(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_resume() - let a node continue: first it reads its inbox, then it looks at deadlines
+ * sim_resume() - resume a node, which drains its inbox before it checks deadlines
  * @s: simulation
  * @n: node
  */
@@ -460,7 +460,7 @@ void sim_resume(struct sim *s, struct sim_node *n)
 
 /**
  * sim_option() - change one setting
- * @cfg: changed
+ * @cfg: configuration to change
  * @option: the setting
  * @value: its value
  */
@@ -497,7 +497,7 @@ void sim_option(struct raft_config *cfg, enum scn_option option, u64 value)
 	case SCN_OPT_PRIORITY:
 		cfg->priority = (u32)value;
 		break;
-	case SCN_OPT_FIT:	/* an event, see sim_set() */
+	case SCN_OPT_FIT:	/* not a setting: sim_set() sends it as an event */
 		break;
 	}
 }
@@ -516,7 +516,7 @@ static void configure(struct sim *s, struct sim_node *n,
 		if (n->has_opt & 1U << i)
 			sim_option(cfg, i, n->opt[i]);
 	cfg->unproven |= n->disk.hs.reach == RAFT_REACH_LOST;
-	/* The option is for members: a blank node may always have lost a log. */
+	/* A blank node may have lost a log, so it is unproven whatever the option says. */
 	if (n->lists)
 		cfg->n_members = sim_slip_members(n, cfg->members);
 	else if (n->member && !n->blank)
@@ -555,7 +555,7 @@ bool sim_set(struct sim *s, struct sim_node *n, enum scn_option option,
 	return true;
 }
 
-/* Committed entries only pass through the memory at a boot.  The newest stay. */
+/* While loading the log at boot, apply and evict committed entries, except the newest ones. */
 static bool pass(struct sim *s, struct sim_node *n, u64 last)
 {
 	const struct sim_disk *d = &n->disk;
@@ -611,7 +611,7 @@ static const char *load(struct sim *s, struct sim_node *n, bool withhold)
 	return NULL;
 }
 
-/* If the whole machine boots, its clocks begin at 0 again. */
+/* In random runs, half of all boots are machine reboots, which reset the node's clocks. */
 static void begin_clocks(struct sim *s, struct sim_node *n)
 {
 	if (!s->fuzz || sim_chance(s, SIM_MILLION / 2))
@@ -621,9 +621,9 @@ static void begin_clocks(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_behind() - set the wall clock of a node back, also for the first boot of a log
+ * sim_behind() - set a node's wall clock back, even for a boot with a new log
  * @n: node that does not run
- * @time: by this much, ns; a negative amount sets it ahead
+ * @time: offset in ns; a negative offset sets the clock ahead
  */
 void sim_behind(struct sim_node *n, u64 time)
 {
@@ -635,11 +635,11 @@ void sim_behind(struct sim_node *n, u64 time)
  * sim_boot() - start a node from its store
  * @s: simulation
  * @n: node that does not run
- * @withhold: it ran a short time ago, see struct raft_config
+ * @withhold: withhold votes at first, because the node ran recently; see struct raft_config
  */
 void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 {
-	/* If its clock is behind, some nodes may ignore a new log for ever. */
+	/* By default a new log boots with a correct clock, or peers might ignore it forever. */
 	u64 behind = n->disk.incarnation || n->unset ? n->behind : 0;
 	u64 wall = SIM_WALL_CLOCK + s->now - behind;
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -703,7 +703,7 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
  * @s: simulation
  * @n: node; nothing happens if it does not run
  *
- * Before this, sim_disk_crash() decides on the write in flight.
+ * To keep a part of the write in flight, call sim_disk_crash() first.
  */
 void sim_crash(struct sim *s, struct sim_node *n)
 {

@@ -2,22 +2,22 @@
 /*
  * propose.c - proposals, and the answers that their callers get.
  *
- * Owns the outcome of a proposal.  It is pending at first.  It is committed when the origin
- * applies the entry in its own log, failed if the origin refuses it, and unknown if the origin
- * crashes.  Owns also the list of all requests, with those of ask.c.
+ * A proposal starts as pending. It becomes committed when its origin applies the entry, failed if
+ * the origin refuses it, and unknown if the origin crashes. This file also keeps the list of all
+ * requests, including those of ask.c.
  */
 #include <stdlib.h>
 
 #include "world.h"
 
-/* More proposals at once are only a load, and no operations of clients. */
+/* Larger batches of proposals only generate load, and are left out of the client history. */
 #define CLIENTS_AT_ONCE	5
 
 /**
  * sim_prop_new() - begin a request
  * @s: simulation
  * @n: node that is asked
- * @kind: of the request
+ * @kind: kind of the request
  *
  * Return: the request, pending.  It lives as long as the simulation.
  */
@@ -68,10 +68,10 @@ static struct sim_prop *propose(struct sim *s, struct sim_node *n,
  * sim_propose() - propose commands at a node
  * @s: simulation
  * @n: node
- * @name: of the last proposal, or NULL
- * @text: command, or with @count the part before the number
- * @size: bytes of each, 0: those of the text
- * @count: how many, 0: one without a number
+ * @name: name of the last proposal, or NULL
+ * @text: command text; with @count, a prefix to which a number is appended
+ * @size: bytes per command, or 0 for the length of the text
+ * @count: number of commands, or 0 for a single unnumbered one
  *
  * Return: the last proposal.
  */
@@ -102,7 +102,7 @@ struct sim_prop *sim_propose(struct sim *s, struct sim_node *n, const char *name
  * sim_propose_client() - a client with a session proposes, or opens sessions
  * @s: simulation
  * @n: node
- * @client: its session, 0: open one
+ * @client: session id, or 0 to open sessions
  * @serial: number of its command
  * @count: number of sessions to open; 1 for a command
  *
@@ -154,7 +154,7 @@ static void prop_step(struct sim *s, struct sim_node *n,
 			e[i].payload = p->payload;
 			e[i].len = p->payload->len;
 		}
-		/* Set before the step, which may apply the command at once. */
+		/* Register the proposal before the step, which may apply it at once. */
 		own_add(n, p);
 	}
 	ev.propose.entries = e;
@@ -191,7 +191,7 @@ static void prop_step(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_prop_go_on() - propose again what found too many proposals pending
+ * sim_prop_go_on() - retry the proposals that RAFT_MAX_PENDING has blocked
  * @s: simulation
  * @n: node
  *
@@ -209,7 +209,7 @@ void sim_prop_go_on(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_prop_come() - hand proposals to the core, after those that wait
+ * sim_prop_come() - submit proposals to the core, or queue them behind blocked ones
  * @s: simulation
  * @n: node that runs
  * @first: the first of them
@@ -254,11 +254,11 @@ static struct sim_prop *own(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_prop_repeated() - a node has applied a copy of a client's command
+ * sim_prop_repeated() - complete a client's retry that was dropped as a duplicate
  * @s: simulation
  * @n: the origin
- * @first: index of the first copy; 0: its session is closed, or has a later command
- * @e: the copy
+ * @first: index of the original command; 0 if the session is closed or has a later command
+ * @e: entry of the retry
  */
 void sim_prop_repeated(struct sim *s, struct sim_node *n, u64 first,
 		       const struct raft_entry *e)
@@ -284,7 +284,7 @@ void sim_prop_repeated(struct sim *s, struct sim_node *n, u64 first,
  * sim_prop_applied() - a node applied an entry that it proposed
  * @s: simulation
  * @n: the origin
- * @index: of the entry
+ * @index: index of the entry
  * @e: the entry
  */
 void sim_prop_applied(struct sim *s, struct sim_node *n, u64 index,
@@ -305,13 +305,13 @@ void sim_prop_applied(struct sim *s, struct sim_node *n, u64 index,
 }
 
 /**
- * sim_prop_installed() - a snapshot decides proposals of a node
+ * sim_prop_installed() - complete the local proposals that an installed snapshot covers
  * @s: simulation
  * @n: the origin
- * @before: those up to this serial were decided before
+ * @before: last serial that was already decided
  *
- * They are applied, but only an observer knows where.  A client's command may have been a copy, so
- * its outcome is unknown.
+ * The proposals were applied, but only the checker knows at which index. A command in a session may
+ * have been a duplicate, so its outcome is unknown.
  */
 void sim_prop_installed(struct sim *s, struct sim_node *n, u64 before)
 {
@@ -338,10 +338,10 @@ void sim_prop_installed(struct sim *s, struct sim_node *n, u64 before)
 }
 
 /**
- * sim_prop_forgotten() - a node continues as a later boot, and forgets its proposals
+ * sim_prop_forgotten() - move a running node to a new incarnation, abandoning its proposals
  * @s: simulation
  * @n: node
- * @incarnation: of that boot
+ * @incarnation: the new incarnation
  */
 void sim_prop_forgotten(struct sim *s, struct sim_node *n, u64 incarnation)
 {
@@ -360,10 +360,10 @@ void sim_prop_forgotten(struct sim *s, struct sim_node *n, u64 incarnation)
 }
 
 /**
- * sim_prop_lost() - a node has crashed or failed, and forgets its callers
+ * sim_prop_lost() - end the pending requests of a node that has crashed or failed
  * @n: node
  *
- * A read or transfer without an answer did not happen.
+ * Reads and transfers fail. Proposals and membership changes have an unknown outcome.
  */
 void sim_prop_lost(struct sim_node *n)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * queue.c - the queue of events.  Those of the same instant keep their order.
+ * queue.c - the event queue. Simultaneous events run in the order in which they were scheduled.
  */
 #include "world.h"
 
@@ -12,7 +12,7 @@ static bool before(const struct sim_event *a, const struct sim_event *b)
 /**
  * sim_schedule() - put an event into the queue
  * @s: simulation
- * @ev: copied; its order is set here
+ * @ev: the event, which is copied and given a sequence number
  */
 void sim_schedule(struct sim *s, const struct sim_event *ev)
 {

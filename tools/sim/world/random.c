@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * random.c - the random numbers of the world.
+ * random.c - the simulation's random number generator.
  */
 #include "world.h"
 

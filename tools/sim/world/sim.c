@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim.c - virtual time: the next event.
+ * sim.c - the event loop and the virtual clock.
  *
- * Owns the clock.  Events of the same instant keep the order in which they were scheduled, so a
- * run depends on its seed alone.
+ * Simultaneous events run in the order in which they were scheduled, so a run depends on its seed
+ * alone.
  */
 #include <stdlib.h>
 
@@ -33,7 +33,7 @@ void sim_module_defaults(struct raft_config *cfg)
 }
 
 /**
- * sim_new() - an empty world
+ * sim_new() - create an empty simulation
  * @seed: all randomness derives from it
  *
  * Return: the simulation.
@@ -60,7 +60,7 @@ struct sim *sim_new(u64 seed)
 	s->check = check_new();
 	s->applied = check_apply_new();
 	sim_module_defaults(&s->cfg);
-	/* Scenarios have shorter timeouts, and their proposals do not wait for room. */
+	/* Scenarios use shorter timeouts, and allow more uncommitted data. */
 	s->cfg.election_timeout = SCN_ELECTION_TIMEOUT;
 	s->cfg.heartbeat = SCN_HEARTBEAT;
 	s->cfg.max_uncommitted = 16 << 20;
@@ -68,7 +68,7 @@ struct sim *sim_new(u64 seed)
 }
 
 /**
- * sim_free() - end of the world
+ * sim_free() - free a simulation
  * @s: simulation
  */
 void sim_free(struct sim *s)
@@ -185,8 +185,8 @@ static struct sim_node *next_deadline(struct sim *s)
  * @s: simulation
  * @until: latest time
  *
- * Return: false if there is no event until then (the clock stands at @until), or if an invariant is
- * broken.
+ * Return: false if no event is due by @until (the clock then advances to @until), or if an
+ * invariant is broken.
  */
 bool sim_next(struct sim *s, u64 until)
 {
@@ -228,7 +228,7 @@ bool sim_next(struct sim *s, u64 until)
 /**
  * sim_run() - let time pass
  * @s: simulation
- * @until: ns; the clock stands there afterwards
+ * @until: time to advance the clock to, in ns
  */
 void sim_run(struct sim *s, u64 until)
 {
@@ -237,7 +237,7 @@ void sim_run(struct sim *s, u64 until)
 }
 
 /**
- * sim_settle() - handle all events that need no timer, while the clock stands
+ * sim_settle() - handle all queued events without advancing the clock or firing timers
  * @s: simulation
  */
 void sim_settle(struct sim *s)

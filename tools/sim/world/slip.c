@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * slip.c - mistakes of an operator that can create a second history.
+ * slip.c - operator errors that can fork the committed log.
  *
- * Raft's guarantees do not survive these mistakes, so the observer of check.c stops reporting
- * (sim.slipped). It still follows each node's log, which check_slip.c and fuzz_slips.c use.
+ * These errors void Raft's guarantees, so the checker stops reporting violations (sim.slipped). It
+ * still tracks each node's log for check_slip.c and fuzz_slips.c.
  */
 #include <stdlib.h>
 
@@ -56,7 +56,7 @@ bool sim_slip_copy(struct sim *s, struct sim_node *n)
 	return true;
 }
 
-/* Put the copy back on the stopped node @n. */
+/* Restore the disk of the stopped node @n from its copy. */
 void sim_slip_restore(struct sim *s, struct sim_node *n)
 {
 	u32 i;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - the state machine of a simulated node, and its snapshots.
+ * snapshot.c - taking, sending and installing the snapshots of a simulated node.
  *
- * The state machine has the list of applied commands, and the objects that they made: machine.c.
- * A snapshot has the core's image, and both of these, as bytes.  The disk has the current
- * snapshot, and the parts of another one that have arrived.  Each part is written like an entry
- * (disk.c), and so is the switch to the new snapshot.  So both can hang, fail, or be lost in a
- * crash.
+ * A snapshot contains the core's image, the list of applied commands, and the objects of machine.c.
+ * The disk holds the current snapshot and the received chunks of an incoming one. Chunks and the
+ * switch to a new snapshot are written like entries (disk.c), so both can stall, fail, or be lost
+ * in a crash.
  */
 #include <stdlib.h>
 
@@ -27,7 +26,7 @@ static struct trailer trailer_of(const struct sim_snapshot *snap)
 	return t;
 }
 
-/* Where the list begins in the bytes of a snapshot.  A bare one has none. */
+/* Size of the image, which precedes the command list. A bare snapshot is only an image. */
 static u64 image_bytes(const struct sim_snapshot *snap)
 {
 	return raft_snapshot_is_bare(&snap->of) ? snap->len : trailer_of(snap).image_bytes;
@@ -85,12 +84,12 @@ void sim_snapshot_wipe(struct sim_node *n)
 }
 
 /**
- * sim_snapshot_found() - a boot looks at the snapshot
+ * sim_snapshot_found() - handle a damaged snapshot at boot
  * @s: simulation
  * @n: node, booting
  *
- * A snapshot without its image is lost.  If only the rest is damaged, the core can start, but the
- * state machine has no state.
+ * If the image is damaged, the snapshot is lost. If only the state machine data is damaged, the
+ * core can start, but the state machine has no state.
  */
 void sim_snapshot_found(struct sim *s, struct sim_node *n)
 {
@@ -142,7 +141,10 @@ bool sim_snapshot_lacks(const struct sim_node *n)
 	       (d->snap_gone && d->snap.of.index);
 }
 
-/* Like the module, honor the core's pin as long as a quarter of the log is free. */
+/*
+ * The data that the core pins for lagging followers. Like the module, honor the pin only while a
+ * quarter of the log is free.
+ */
 static struct raft_pin pin_of(const struct sim_node *n)
 {
 	if (sim_disk_room(n) < n->disk.room / 4 || n->st.wants || n->st.asked > n->st.snapshot)
@@ -173,7 +175,7 @@ static void retry_postponed(struct sim *s, struct sim_node *n)
 		sim_compact_unless_pinned(s, n, compact);
 }
 
-/* As the module does with RetainEntries. */
+/* Snapshot and compact a half-full log, as the module does with RetainEntries. */
 static void cut_half_full(struct sim *s, struct sim_node *n)
 {
 	if (n->disk.room == U64_MAX || sim_disk_room(n) > n->disk.room / 2 ||
@@ -185,7 +187,7 @@ static void cut_half_full(struct sim *s, struct sim_node *n)
 		sim_compact_unless_pinned(s, n, n->st.snapshot);
 }
 
-/* Is the snapshot of a leader damaged, and does no other voter run that could give one? */
+/* Is @n a leader with a damaged snapshot that no running voter can replace? */
 static bool nobody_mends(const struct sim *s, const struct sim_node *n)
 {
 	const struct raft_member *m;
@@ -205,13 +207,13 @@ static bool nobody_mends(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * sim_snapshot_go_on() - the state machine of a node takes or loads a snapshot
+ * sim_snapshot_go_on() - take or load any snapshot that is due after a step
  * @s: simulation
  * @n: node that took a step
  *
- * A state machine without a state loads the next good snapshot.  One takes a snapshot if another
- * node needs it, and if the log fills up and is to be compacted.  The module also asks it to
- * replace a damaged one.  Random runs do that last, so that other nodes have to send theirs.
+ * A state machine that lost its state loads the next intact snapshot. A node takes a snapshot if a
+ * peer needs one, or to compact a log that is filling up. The module also takes one to replace a
+ * damaged snapshot. Random runs do that only as a last resort, to exercise repair by peers.
  */
 void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 {
@@ -308,7 +310,7 @@ static void check_replay(struct sim *s, struct sim_node *n,
 	free(buf);
 }
 
-/* A witness has nothing but the image, so it takes a snapshot of all that is applied. */
+/* Encode a snapshot at @index. A witness encodes only the image, always at its applied index. */
 static int encode(struct sim *s, struct sim_node *n, u64 index,
 		  struct sim_snapshot *snap)
 {
@@ -366,9 +368,9 @@ static void check_image(struct sim *s, const struct sim_node *n,
  * sim_snapshot() - take a snapshot of a node, at once
  * @s: simulation
  * @n: node that runs
- * @index: last index in it, 0: all that is applied
+ * @index: last index to include, or 0 for the applied index
  *
- * Return: 0; -EEXIST if there is one that reaches as far; or another error.
+ * Return: 0, -EEXIST if the current snapshot already covers @index, or another error.
  */
 int sim_snapshot(struct sim *s, struct sim_node *n, u64 index)
 {
@@ -433,7 +435,7 @@ int sim_compact(struct sim *s, struct sim_node *n, u64 index)
 	struct raft_event ev = { .type = RAFT_EV_COMPACT, .index = index };
 	u64 first = n->st.first;
 
-	/* Version 24b59c5 would compact it, and lose entries that only the log has. */
+	/* Version 24b59c5 would compact despite a damaged snapshot, and so lose entries. */
 	if (n->released && sim_released_is_24b59c5 && n->st.wants && index >= first)
 		return -EINVAL;
 	s->refused = 0;
@@ -453,7 +455,7 @@ static const struct sim_snapshot *source_of(const struct sim_node *n, const stru
 	return m->snapshot_index < n->disk.snap.of.index ? &n->disk.previous : &n->disk.snap;
 }
 
-/* The node notices the damage when it reads the last bytes, and does not send them. */
+/* A sender detects a corrupt snapshot when it reads the last chunk, and does not send it. */
 static bool is_rotten(struct sim *s, const struct sim_node *n,
 		      const struct raft_msg *m)
 {
@@ -472,12 +474,12 @@ static bool is_rotten(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * sim_snapshot_part() - the bytes of a SNAPSHOT message
+ * sim_snapshot_part() - read the chunk for a SNAPSHOT message
  * @s: simulation
  * @n: sender
  * @m: the message
  *
- * Return: a payload with them; NULL if the node has none, or if they are damaged.
+ * Return: a payload with the chunk, or NULL if the chunk is empty, missing or corrupt.
  */
 struct sim_payload *sim_snapshot_part(struct sim *s, struct sim_node *n,
 				      const struct raft_msg *m)
@@ -515,12 +517,12 @@ static bool same(const struct raft_snapshot *a, const struct raft_snapshot *b)
 }
 
 /**
- * sim_snapshot_store() - a part from the leader becomes durable
+ * sim_snapshot_store() - make a received snapshot chunk durable
  * @s: simulation
  * @n: node
  * @of: the snapshot
- * @offset: of the part
- * @part: its bytes
+ * @offset: offset of the chunk
+ * @part: the chunk
  */
 void sim_snapshot_store(struct sim *s, struct sim_node *n,
 			const struct raft_snapshot *of, u64 offset,
@@ -540,7 +542,7 @@ void sim_snapshot_store(struct sim *s, struct sim_node *n,
 			 (unsigned long long)in->len);
 		return;
 	}
-	/* Padding is zero, and takes no memory as long as it is not written. */
+	/* Skip all-zero chunks (padding), so that their pages are never allocated. */
 	if (part->text[0] || memcmp(part->text, part->text + 1, part->len - 1))
 		memcpy(in->data + offset, part->text, part->len);
 	in->len = offset + part->len;

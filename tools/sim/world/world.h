@@ -2,13 +2,13 @@
 /*
  * world.h - a cluster of pure cores under simulated time, network and disk.
  *
- * One struct sim is one cluster in a world of its own.  Everything that happens in it follows from
- * its seed.  Time jumps from event to event.  Two simulations share nothing, so the fuzzer can run
- * one after the other.  No function here knows of scenarios (run.c) or of the fuzzer (fuzz.c).
+ * A struct sim is one cluster, whose behavior depends only on its seed. Time jumps from event to
+ * event. Simulations share no state, so the fuzzer can run one after another. This layer does not
+ * depend on the scenario runner (run.c) or the fuzzer (fuzz.c).
  *
- * Events of the same instant have an order: first messages and disk writes as they were sent, then
- * the ends of stalls, then deadlines by node id.  So a node reads its messages before it looks at
- * a deadline.
+ * Simultaneous events run in a fixed order: messages and disk writes in the order of issue, then
+ * the ends of disk stalls, then deadlines by node id. So a node handles its messages before it
+ * checks a deadline.
  */
 #ifndef _SIM_WORLD_H
 #define _SIM_WORLD_H
@@ -36,7 +36,7 @@ struct sim_event sim_pop(struct sim *s);
 struct raft_extent *sim_extent_get(void);
 void sim_extent_put(struct raft_extent *extent);
 
-/* node.c: life of a node, events into its core */
+/* node.c: a node's life cycle, and the events for its core */
 struct sim_node *sim_node(struct sim *s, u32 id);
 void sim_put_away(struct sim *s, struct sim_node *n);
 void sim_bring_back(struct sim *s, struct sim_node *n);
@@ -57,9 +57,9 @@ void sim_campaign(struct sim *s, struct sim_node *n);
 
 int sim_evict(struct sim *s, struct sim_node *n, u64 index);
 
-/* tests/released/shim.c; NULL but in raft-sim-VERSION */
+/* Defined in tests/released/shim.c; NULL except in raft-sim-VERSION. */
 void sim_released(struct raft *r, bool released) __attribute__((weak));
-/* Random runs avoid the known bugs of that version. */
+/* If set, random runs avoid the known bugs of version 24b59c5. */
 extern bool sim_released_is_24b59c5;
 
 /* apply.c */
@@ -179,7 +179,7 @@ void sim_slip_restore(struct sim *s, struct sim_node *n);
 void sim_slip_free_copy(struct sim_node *n);
 u32 sim_slip_members(const struct sim_node *n, struct raft_member *m);
 
-/* machine.c: what nodes make of the commands */
+/* machine.c: the state machine */
 void machine_reset(struct sim_machine *m);
 void machine_free(struct sim_machine *m);
 void machine_apply(struct sim_machine *m, u64 index,
@@ -190,7 +190,7 @@ const struct sim_version *machine_result(const struct sim_machine *m,
 					 u64 index);
 void machine_list(const struct sim_machine *m, u64 index, u64 *elements);
 
-/* history.c: what clients saw of it */
+/* history.c: the client history and its linearizability check */
 struct history *history_new(const char *path);
 void history_free(struct history *h);
 void history_propose(struct sim *s, struct sim_prop *p);
