@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * main.c - raft-sim: the commands.
+ * main.c - the command line of raft-sim.
  */
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mutant.c - the mutants, and the hunt for them.
+ * mutant.c - mutation testing: checks that the simulator detects deliberate bugs.
  *
- * A simulator that finds nothing proves nothing.  Only raft-sim-mutants has this file, and the
- * mutants of tests/mutants/ in its core.  One of them can be switched on.  The invariants, a
- * scenario or the liveness phase of the fuzzer must find it.
+ * Only raft-sim-mutants includes this file. Its core contains the mutants of tests/mutants/, which
+ * are enabled one at a time. The invariants, a scenario or the fuzzer's liveness phase must detect
+ * each mutant.
  */
 #include <glob.h>
 #include <stdlib.h>
@@ -16,13 +16,13 @@
 char *raft_mutant;
 
 /**
- * struct mutant - one mutant that the simulator finds
- * @name: as in its list
- * @seeds: fuzz seeds within which it is found, if no scenario finds it
+ * struct mutant - a deliberate bug that the simulator must detect
+ * @name: name in tests/mutants
+ * @seeds: number of fuzzer seeds to try if no scenario detects the mutant
  * @mode: the mode of the fuzzer whose seeds must find it, or SIM_ANY
- * @visible: clients can see it.  So history.c alone must find it within as many seeds, without any
- *	     other check of the promises to clients
- * @what: in words
+ * @visible: clients can observe the bug, so the linearizability check (history.c) must also detect
+ *     it unaided, within @seeds seeds
+ * @what: description
  */
 struct mutant {
 	char *name;
@@ -73,7 +73,7 @@ static void hunt_scenarios(const glob_t *files, char *by, size_t size)
 	}
 }
 
-/* These scenarios are slow, and need all entries in memory to be in time. */
+/* Try the network scenarios. They are slow, and meet their deadlines only without eviction. */
 static void hunt_network(char *by, size_t size)
 {
 	struct sim_how how = { .window = U64_MAX, .quiet = true };
@@ -94,7 +94,7 @@ static void hunt_network(char *by, size_t size)
 	globfree(&files);
 }
 
-/* A seed that always fails finds no mutant. */
+/* Does @seed pass without the mutant? Otherwise its failure proves nothing. */
 static bool holds_without(u32 seed, const struct sim_life *life)
 {
 	char *enabled = raft_mutant;
@@ -164,7 +164,7 @@ static bool hunt(const struct mutant *m, const glob_t *files, u32 n)
  * @argc: number of words after "hunt"
  * @argv: names of mutants (all if none), "--", scenarios
  *
- * Prints TAP.  A scenario that fails without any mutant is left out, and is a failure of its own.
+ * Prints TAP. A scenario that fails without any mutant is reported as a failure and then skipped.
  *
  * Return: 0 if every mutant is found, else 1; 2 for wrong usage.
  */
