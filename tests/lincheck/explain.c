@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * explain.c - says why there is no order.
+ * explain.c - explains why a history is not linearizable.
  *
- * Shows the dead end that went furthest: the last operation, the state, and for each possible next
- * operation why it does not fit.  Owns nothing; the search stands in that dead end.
+ * Prints the dead end at which the search got furthest: the last linearized operations, the state,
+ * and why each candidate cannot come next.  The search must have stopped at that dead end.
  */
 #include <inttypes.h>
 
 #include "internal.h"
 
-#define EXPLAIN_BEFORE	6	/* operations shown that fit */
-#define EXPLAIN_NEXT	40	/* and that do not */
+#define EXPLAIN_BEFORE	6	/* maximum number of linearized operations to print */
+#define EXPLAIN_NEXT	40	/* maximum number of rejected candidates to print */
 
 static void line_print(const struct lin_search *s, const struct lin_op *op,
 		       FILE *out)
@@ -34,7 +34,7 @@ static void order_explain(const struct lin_search *s, FILE *out)
 		line_print(s, s->k->nodes[s->order[i].node].op, out);
 }
 
-/* Who is left to see the state as it is. */
+/* Print a remaining operation that still has to observe the current state. */
 static void left_explain(const struct lin_search *s, FILE *out)
 {
 	const struct lin_key *k = s->k;
@@ -49,7 +49,7 @@ static void left_explain(const struct lin_search *s, FILE *out)
 	line_print(s, k->nodes[i].op, out);
 }
 
-/* The element that must come next, and where it is. */
+/* Print the element that must come next in the list, and the operation that appends it. */
 static void element_explain(const struct lin_search *s, FILE *out)
 {
 	const struct lin_key *k = s->k;
@@ -103,8 +103,8 @@ static const char *next_refuse(const struct lin_search *s,
 }
 
 /*
- * Unknown ones gather over time, mostly because nobody is left to read them:
- * they are shown only if they fit.
+ * Print the candidates.  Operations of unknown outcome pile up, mostly because no remaining read
+ * observes them, so print those only if the model allows them here.
  */
 static void next_explain(const struct lin_search *s, FILE *out)
 {
@@ -130,9 +130,9 @@ static void next_explain(const struct lin_search *s, FILE *out)
 }
 
 /**
- * lin_explain() - why there is no order
- * @s: the search, stopped in its furthest dead end
- * @out: gets lines of text
+ * lin_explain() - explain why a history is not linearizable
+ * @s: the search, stopped at its furthest dead end
+ * @out: output stream
  */
 void lin_explain(const struct lin_search *s, FILE *out)
 {

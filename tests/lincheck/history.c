@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * history.c - gathers operations, and judges them key by key.
+ * history.c - collects operations, and checks them key by key.
  *
  * Linearizability is local (Herlihy and Wing, theorem 1): a history is
- * linearizable exactly if the part of each object is.
+ * linearizable if and only if each object's subhistory is.
  *
- * Owns the operations and the verdict.  Knows neither a text format nor what
- * the operations mean, beyond refusing what is none.
+ * This file stores the operations and the verdict, and rejects malformed operations.  Their meaning
+ * is defined in model.c, and the text format in text.c.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -18,9 +18,9 @@ struct lin_history {
 	struct lin_op *ops;
 	uint32_t n;
 	uint32_t cap;
-	struct lin_list *lists;		/* of each key, the longest that was told */
+	struct lin_list *lists;		/* for each key, the longest list that was read */
 	uint32_t lists_n;
-	uint64_t unknown_reads;		/* these say nothing: not kept */
+	uint64_t unknown_reads;		/* only counted, since they constrain nothing */
 	struct lin_stats stats;
 	char *why;
 	size_t why_len;
@@ -33,9 +33,9 @@ static void memory_out(void)
 }
 
 /**
- * lin_alloc() - zeroed memory or the end of the program
- * @n: members
- * @size: bytes of one
+ * lin_alloc() - allocate a zeroed array, or exit
+ * @n: number of elements
+ * @size: size of an element
  *
  * Return: the memory.
  */
@@ -49,10 +49,10 @@ void *lin_alloc(size_t n, size_t size)
 }
 
 /**
- * lin_grow() - more memory or the end of the program
- * @p: what there is, or NULL
- * @n: members
- * @size: bytes of one
+ * lin_grow() - resize an array, or exit
+ * @p: the array, or NULL
+ * @n: new number of elements
+ * @size: size of an element
  *
  * Return: the memory.
  */
@@ -65,10 +65,10 @@ void *lin_grow(void *p, size_t n, size_t size)
 }
 
 /**
- * lin_new() - a history without operations
- * @model: what the objects are
+ * lin_new() - create an empty history
+ * @model: type of the objects
  *
- * Return: the history, for lin_free().
+ * Return: the history.  Free it with lin_free().
  */
 struct lin_history *lin_new(enum lin_model model)
 {
@@ -81,7 +81,7 @@ struct lin_history *lin_new(enum lin_model model)
 }
 
 /**
- * lin_free() - forget a history
+ * lin_free() - free a history
  * @h: the history, or NULL
  */
 void lin_free(struct lin_history *h)
@@ -100,7 +100,7 @@ void lin_free(struct lin_history *h)
 
 /**
  * lin_list_hash() - the hash of a list with one more element
- * @hash: of the list before, LIN_EMPTY of the empty one
+ * @hash: hash of the list so far, or LIN_EMPTY for the empty list
  * @value: the element
  *
  * FNV-1a, 64 bits, over the eight bytes of each element, low byte first.  This
@@ -117,7 +117,7 @@ uint64_t lin_list_hash(uint64_t hash, uint64_t value)
 	return hash;
 }
 
-/* What is wrong with an operation, or NULL. */
+/* Returns an error message if @op is malformed, otherwise NULL. */
 static const char *op_wrong(enum lin_model model, const struct lin_op *op)
 {
 	enum lin_model of = op->kind == LIN_APPEND ? LIN_LIST : LIN_REGISTER;
@@ -147,10 +147,7 @@ static struct lin_list *list_find(const struct lin_history *h, uint64_t key)
 	return NULL;
 }
 
-/*
- * The elements of the longest read of a key are enough: the others are compared
- * with it by their hashes.
- */
+/* Keep the elements of only the longest read of each key.  Other reads are compared by hash. */
 static void elements_take(struct lin_history *h, struct lin_op *op)
 {
 	struct lin_list *list = list_find(h, op->key);
@@ -174,11 +171,11 @@ static void elements_take(struct lin_history *h, struct lin_op *op)
 }
 
 /**
- * lin_add() - one more operation
+ * lin_add() - add an operation to a history
  * @h: the history
- * @op: the operation, copied; the times of all must be of one clock
+ * @op: the operation, copied; all timestamps must come from the same clock
  *
- * Return: NULL, or what is wrong with @op, which was then not added.
+ * Return: NULL, or an error message if @op was rejected.
  */
 const char *lin_add(struct lin_history *h, const struct lin_op *op)
 {
@@ -264,7 +261,7 @@ static enum lin_verdict key_judge(struct lin_history *h,
 	if (h->stats.overlap < s.overlap)
 		h->stats.overlap = s.overlap;
 	if (verdict == LIN_BROKEN) {
-		/* The same way once more, up to the furthest dead end. */
+		/* Repeat the search, and stop at the furthest dead end to explain it. */
 		lin_search_run(&s, s.best);
 		lin_explain(&s, why);
 	}
@@ -274,13 +271,12 @@ static enum lin_verdict key_judge(struct lin_history *h,
 }
 
 /**
- * lin_judge() - is the history linearizable?
- * @h: the history; more may be added afterwards, and judged again
- * @limit: operations that may be tried for each key
+ * lin_judge() - check whether a history is linearizable
+ * @h: the history; it may be extended and checked again afterwards
+ * @limit: maximum number of search steps for each key
  *
- * Return: LIN_GOOD; LIN_BROKEN if there is no order, surely for one key;
- * LIN_UNDECIDED if there is none as far as the limit let it look; LIN_BAD if an
- * element was appended to a list twice, so that it is no history of the model.
+ * Return: LIN_GOOD; LIN_BROKEN if some key has no linearization; LIN_UNDECIDED if the search
+ * reached @limit; LIN_BAD if an element was appended to a list twice, which the model forbids.
  */
 enum lin_verdict lin_judge(struct lin_history *h, uint64_t limit)
 {
@@ -314,11 +310,11 @@ enum lin_verdict lin_judge(struct lin_history *h, uint64_t limit)
 }
 
 /**
- * lin_why() - the reason of the last verdict
- * @h: the history, judged
+ * lin_why() - get the explanation of the last verdict
+ * @h: the history, after lin_judge()
  *
  * Return: lines of text, "LINE: ..." if LIN_BAD, empty if LIN_GOOD; valid until
- * @h is judged again or freed.
+ * @h is checked again or freed.
  */
 const char *lin_why(const struct lin_history *h)
 {
@@ -326,8 +322,8 @@ const char *lin_why(const struct lin_history *h)
 }
 
 /**
- * lin_stats() - what the history consists of
- * @h: the history, judged
+ * lin_stats() - get the statistics of a history
+ * @h: the history, after lin_judge()
  * @stats: the counts (out)
  */
 void lin_stats(const struct lin_history *h, struct lin_stats *stats)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * internal.h - shared by the files of the checker, and by no other program.
+ * internal.h - private declarations of the linearizability checker.
  *
- * history.c gathers operations and splits them by key.  model.c knows what a register and a list
- * are. search.c looks for an order, and explain.c says why there is none.  text.c needs only
- * lin_grow(), and print.c nothing.
+ * history.c collects operations and splits them by key.  model.c defines the register and the list.
+ * search.c looks for a linearization ("the order"), and explain.c reports why there is none.
+ * text.c needs only the allocation helpers from here.
  */
 #ifndef _LINCHECK_INTERNAL_H
 #define _LINCHECK_INTERNAL_H
@@ -14,11 +14,11 @@
 #define LIN_NONE	UINT32_MAX
 
 /**
- * struct lin_state - the object at one point of the order
- * @at: register: number of its value; list: its length
- * @hash: of the list
- * @index: of the last append that told one
- * @ranks: appends so far that told one
+ * struct lin_state - the object's state at one point of the linearization
+ * @at: register: position of its value in lin_key.values; list: its length
+ * @hash: hash of the list
+ * @index: the last index that an append reported
+ * @ranks: number of appends so far that reported an index
  */
 struct lin_state {
 	uint32_t at;
@@ -28,10 +28,10 @@ struct lin_state {
 };
 
 /**
- * struct lin_list - the elements that a read told
- * @key: of which list
- * @n: how many
- * @elements: what
+ * struct lin_list - the elements that a read returned
+ * @key: key of the list
+ * @n: number of elements
+ * @elements: the elements
  */
 struct lin_list {
 	uint64_t key;
@@ -40,16 +40,16 @@ struct lin_list {
 };
 
 /**
- * struct lin_node - an operation of the key that is being judged
+ * struct lin_node - an operation on the key that is being checked
  * @op: the operation
- * @sees: the state that it proves to have been there, or LIN_NONE
- * @makes: the value that it brings, or LIN_NONE; always the latter for a list,
- *	which never comes back to a length
- * @expect: cas: number of the value that must be there
- * @rank: append with an index: the how manieth of these, from 1; else 0
- * @pure: it changes nothing
- * @known: it returned, so it must be in the order
- * @done: it is in the order
+ * @sees: the state that the operation observed, or LIN_NONE
+ * @makes: the state that it writes, or LIN_NONE.  Always LIN_NONE for a list,
+ *	which never returns to an earlier length
+ * @expect: cas: position of the expected value in lin_key.values
+ * @rank: position among the appends that reported an index, from 1; otherwise 0
+ * @pure: the operation does not change the state
+ * @known: the operation returned, so it must be linearized
+ * @done: the operation has been linearized
  */
 struct lin_node {
 	const struct lin_op *op;
@@ -64,22 +64,22 @@ struct lin_node {
 
 /**
  * struct lin_key - one object and all its operations
- * @model: what it is
- * @nodes: its operations
- * @n: how many
- * @state: as the order has left it so far
- * @values: register: the values by number, 0 is LIN_NIL
- * @states: how many values, or lengths that the list can have
- * @left: by state: operations not in the order yet that see it
- * @sources: by state: operations not in the order yet that bring it
- * @near: by state: those of @left that may be next, see lin_search
- * @cas: register: there is any compare-and-swap
- * @list: list: the longest one that was read with its elements
- * @list_n: list: elements in @list
- * @list_op: list: the read that said so
- * @reach: list: the longest one that was read and can be had at all
- * @want: list: by length: the hash that reads of this length told
- * @seen: list: by length: whether there is such a read
+ * @model: type of the object
+ * @nodes: the operations
+ * @n: number of operations
+ * @state: the state after the operations linearized so far
+ * @values: register: all distinct values, including LIN_NIL, in ascending order
+ * @states: number of possible register values or list lengths
+ * @left: by state: number of remaining operations that observe it
+ * @sources: by state: number of remaining operations that write it
+ * @near: by state: how many of @left are candidates to come next; see search.c
+ * @cas: register: at least one operation is a compare-and-swap
+ * @list: list: the longest list whose elements a read reported
+ * @list_n: list: number of elements in @list
+ * @list_op: list: the read that returned @list
+ * @reach: list: the greatest length that was read and that the appends can produce
+ * @want: list: by length: the hash that reads of this length reported
+ * @seen: list: by length: whether any read had this length
  */
 struct lin_key {
 	enum lin_model model;
@@ -101,11 +101,11 @@ struct lin_key {
 };
 
 /**
- * struct lin_entry - a call or a return, in a list by time
- * @prev: before it
- * @next: behind it
- * @node: whose
- * @call: it is a call
+ * struct lin_entry - a call or a return, in a linked list sorted by time
+ * @prev: previous entry
+ * @next: next entry
+ * @node: index of the operation
+ * @call: true for a call, false for a return
  */
 struct lin_entry {
 	uint32_t prev;
@@ -115,10 +115,10 @@ struct lin_entry {
 };
 
 /**
- * struct lin_step - an operation that was put into the order
- * @node: which
- * @choice: another one might have been taken
- * @state: the object before
+ * struct lin_step - a linearized operation
+ * @node: index of the operation
+ * @choice: this step is a backtracking point
+ * @state: the object's state before the operation
  */
 struct lin_step {
 	uint32_t node;
@@ -127,24 +127,24 @@ struct lin_step {
 };
 
 /**
- * struct lin_search - the search for an order
+ * struct lin_search - the search for a linearization
  * @k: the object
- * @entries: calls and returns of what is not in the order; entry 0 is the end
+ * @entries: calls and returns of the remaining operations; entry 0 is the list head
  * @call_at: by node: entry of the call
- * @ret_at: by node: entry of the return, 0 if unknown
- * @order: the order so far
- * @depth: how long it is
- * @required: operations that returned and are not in the order yet
- * @overlap: operations in flight at once, at most
- * @steps: taken so far
- * @limit: of @steps
- * @print: two hashes over the set of what is in the order
- * @visited: fingerprints of set and state that lead nowhere, open addressing
- * @visits: how many
- * @cap: slots, a power of two
- * @dead: dead ends so far
- * @best: the dead end that went furthest
- * @best_at: the return that could not be passed there
+ * @ret_at: by node: entry of the return, 0 if the outcome is unknown
+ * @order: the linearization so far
+ * @depth: length of @order
+ * @required: number of operations that returned and are not yet linearized
+ * @overlap: maximum number of operations in flight at once
+ * @steps: number of steps taken so far
+ * @limit: limit on @steps
+ * @print: 128-bit fingerprint of the set of linearized operations
+ * @visited: open-addressing table of fingerprints of the (set, state) pairs already tried
+ * @visits: number of used slots in @visited
+ * @cap: size of @visited, a power of two
+ * @dead: number of dead ends so far
+ * @best: the dead end at which the search got furthest
+ * @best_at: entry of the return that blocked the search there
  */
 struct lin_search {
 	struct lin_key *k;

@@ -2,11 +2,10 @@
 /*
  * lincheck.h - is a history of concurrent operations linearizable?
  *
- * Linearizable (Herlihy and Wing 1990): all operations can be put into one order
- * in which each gives the answer that it gave, and in which an operation that
- * had returned before another one was called comes first.
+ * A history is linearizable (Herlihy and Wing 1990) if its operations have a sequential order that
+ * explains every result, and that puts A before B whenever A returned before B was called.
  *
- * Operations are added in any order, then judged once:
+ * Add the operations in any order, then check them:
  *
  *	h = lin_new(LIN_REGISTER);
  *	lin_add(h, &op);
@@ -14,9 +13,8 @@
  *		fputs(lin_why(h), stderr);
  *	lin_free(h);
  *
- * Knows no clock, no thread and no random number: the same history always gets
- * the same verdict.  When memory runs out it ends the program, with the code of
- * an undecided history; it must never take what it could not decide for good.
+ * The checker uses no clocks, threads or random numbers, so a history always gets the same verdict.
+ * If memory runs out, it exits with LIN_UNDECIDED: an undecided history must never pass.
  */
 #ifndef _LINCHECK_H
 #define _LINCHECK_H
@@ -26,9 +24,9 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define LIN_NIL		UINT64_MAX		/* what a register holds at first */
+#define LIN_NIL		UINT64_MAX		/* initial value of a register */
 #define LIN_EMPTY	0xcbf29ce484222325ull	/* hash of the empty list */
-#define LIN_LIMIT	10000000ull		/* steps; these need half a GiB */
+#define LIN_LIMIT	10000000ull		/* search steps; needs about 512 MiB */
 
 enum lin_model {
 	LIN_REGISTER = 1,	/* write, read, cas */
@@ -44,34 +42,34 @@ enum lin_kind {
 
 enum lin_outcome {
 	LIN_DONE = 1,
-	LIN_NO,			/* cas: another value was there */
+	LIN_NO,			/* cas: the comparison failed */
 	LIN_UNKNOWN,		/* may take effect at any time, or never */
 	LIN_FAILED,		/* certainly had no effect */
 };
 
-/* Also the exit code of the tool. */
+/* The verdict is also the exit code of lincheck. */
 enum lin_verdict {
 	LIN_GOOD = 0,
 	LIN_BROKEN = 1,		/* not linearizable */
-	LIN_BAD = 2,		/* not a history */
+	LIN_BAD = 2,		/* malformed history */
 	LIN_UNDECIDED = 3,	/* the limit was reached */
 };
 
 /**
  * struct lin_op - an operation
- * @kind: what it does
+ * @kind: type of the operation
  * @outcome: how it ended
- * @client: who; only shown, what precedes what is told by the times alone
- * @line: its line in a file or any other name; only shown
- * @key: which object; each is judged by itself
+ * @client: client id, for output only; the timestamps alone determine the order
+ * @line: line number or other label, for output only
+ * @key: the object; each object is checked separately
  * @call: when it was called, ns
  * @ret: when it returned, ns; not before @call; unused if unknown or failed
- * @value: what was written, appended, or read from a register
- * @expect: cas: what must be there
+ * @value: the value written, appended, or read from a register
+ * @expect: cas: the expected value
  * @index: append: a number that grows along the list, such as the index in a
- *	log; 0: not told
- * @count: read of a list: elements
- * @hash: read of a list: lin_list_hash() over them
+ *	log; 0 if not reported
+ * @count: read of a list: number of elements
+ * @hash: read of a list: lin_list_hash() of the elements
  * @elements: read of a list: the elements, copied, instead of @hash; or NULL
  */
 struct lin_op {
@@ -91,14 +89,14 @@ struct lin_op {
 };
 
 /**
- * struct lin_stats - what a history consists of
- * @ops: operations
- * @unknown: of these, those of unknown outcome
- * @failed: of these, those that certainly had no effect
- * @keys: objects
- * @clients: clients
- * @overlap: operations in flight at once, at most
- * @steps: operations tried until the verdict stood
+ * struct lin_stats - statistics of a history
+ * @ops: number of operations
+ * @unknown: operations of unknown outcome
+ * @failed: operations that certainly had no effect
+ * @keys: number of objects
+ * @clients: number of clients
+ * @overlap: maximum number of operations in flight at once
+ * @steps: search steps needed to reach the verdict
  */
 struct lin_stats {
 	uint64_t ops;

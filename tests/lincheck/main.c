@@ -3,7 +3,7 @@
  * main.c - lincheck: are the histories in these files linearizable?
  *
  * Debian has no such checker (Porcupine, Knossos and Elle are not packaged).
- * The format of a history is told in text.c.
+ * The format of a history is described in text.c.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * model.c - what a register and an append-only list are.
+ * model.c - the sequential models: a register and an append-only list.
  *
- * Owns the state of one object, and knows for each operation whether it may be
- * next.  It refuses more than what the object forbids: also what can never lead
- * to an end, because an answer that somebody got would become impossible.  Each
- * of these refusals is exact, for the reason given beside it; none may be a
- * guess.  Knows nothing of time and of the search.
+ * Tracks the state of one object, and decides whether an operation may come next.  It also prunes
+ * the search by refusing a legal operation that would make a recorded result impossible.  Every
+ * pruning rule must be exact, never a heuristic, and has its reason next to it.  Timestamps and
+ * backtracking are left to search.c.
  *
- * A list is easy: its reads tell its order.  As it only grows, every completed
- * read is a prefix of every longer one, in any order of operations that works.
- * The longest one that told its elements thus says, for each length that the
- * list went through, which element came next.  So there is never a choice, and
- * a lost, doubled, invented or reordered element stops the search at its place.
+ * A list is easy to check, because its reads reveal the order of the appends.  The list only grows,
+ * so in any linearization each read is a prefix of every longer read.  The longest read that
+ * reported its elements thus determines the next element at each length.  No backtracking is
+ * needed, and the search stops exactly at a lost, duplicated, invented or reordered element.
  */
 #include <stdlib.h>
 
@@ -99,7 +97,7 @@ static int index_order(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* Appends to @by: false if an element is there twice. */
+/* Rank the appends in @by by their index.  Returns false if an element is appended twice. */
 static bool list_ranks(struct lin_node **by, uint32_t n, FILE *why)
 {
 	uint32_t i, rank = 0;
@@ -121,7 +119,7 @@ static bool list_ranks(struct lin_node **by, uint32_t n, FILE *why)
 	return true;
 }
 
-/* A read that is longer than all appends together fits nowhere. */
+/* A read with more elements than there are appends matches no state. */
 static void list_read_init(struct lin_key *k, struct lin_node *node)
 {
 	const struct lin_op *op = node->op;
@@ -137,7 +135,7 @@ static void list_read_init(struct lin_key *k, struct lin_node *node)
 		k->reach = node->sees;
 }
 
-/* Which read said so is for the explanation only. */
+/* Record the longest list, and find the read that returned it for use in explanations. */
 static void list_order_init(struct lin_key *k, const struct lin_list *list)
 {
 	uint64_t hash = LIN_EMPTY, i;
@@ -178,15 +176,15 @@ static bool list_init(struct lin_key *k, const struct lin_list *list, FILE *why)
 }
 
 /**
- * lin_key_init() - one object, nothing done yet
- * @k: the object (out), to be released with lin_key_free() in any case
- * @model: what it is
- * @ops: its operations, which must stay
- * @n: how many
- * @list: the longest list that a read of it told, which must stay, or NULL
- * @why: gets what is wrong
+ * lin_key_init() - set up an object in its initial state
+ * @k: the object (out); release it with lin_key_free(), even after a failure
+ * @model: type of the object
+ * @ops: the operations, which must outlive @k
+ * @n: number of operations
+ * @list: the longest list that a read returned, which must outlive @k; or NULL
+ * @why: stream for the error message
  *
- * Return: true, false if an element was appended twice.
+ * Return: false if an element was appended twice, otherwise true.
  */
 bool lin_key_init(struct lin_key *k, enum lin_model model,
 		  const struct lin_op *ops, uint32_t n,
@@ -220,7 +218,7 @@ bool lin_key_init(struct lin_key *k, enum lin_model model,
 }
 
 /**
- * lin_key_free() - forget an object
+ * lin_key_free() - free an object
  * @k: the object
  */
 void lin_key_free(struct lin_key *k)
@@ -247,13 +245,12 @@ static const char *register_refuse(const struct lin_key *k,
 	if (node->op->kind == LIN_CAS && node->expect != at)
 		return "what it expects is not there";
 	/*
-	 * Dropped from an order, it leaves a good order: it need not be in
-	 * it, and what it overwrites stays, for nobody to see; but a cas could
-	 * tell the difference.
+	 * A write of unknown outcome is optional.  If no remaining operation reads its value, a
+	 * linearization stays valid without it.  Only a cas could tell the difference.
 	 */
 	if (!node->known && !k->cas && !k->left[node->makes])
 		return "nobody is left to read its value";
-	/* Who else is left to see the present value could never see it again. */
+	/* Keep a value that others have yet to read, unless a remaining write can restore it. */
 	others = k->left[at];
 	if (node->sees == at)
 		others--;
@@ -275,12 +272,12 @@ static const char *list_refuse(const struct lin_key *k,
 		return op->hash == k->state.hash ? NULL :
 		       "it read other elements";
 	}
-	/* The list is never so short again. */
+	/* The list never shrinks, so reads of the current length must come first. */
 	if (k->left[at])
 		return "the list as it is has yet to be read";
 	if (at < k->list_n && k->list[at] != op->value)
 		return "reads have another element at this place";
-	/* As for a register: nobody sees whether it is there. */
+	/* As for a register, skip an append of unknown outcome that no read observes. */
 	if (!node->known && at >= k->reach && at >= k->list_n)
 		return "nobody is left to read it";
 	if (node->rank && (node->rank != k->state.ranks + 1 ||
@@ -299,7 +296,7 @@ static const char *list_refuse(const struct lin_key *k,
  * @k: the object
  * @node: an operation that is not done
  *
- * Return: NULL, or why not.
+ * Return: NULL if the operation may come next, otherwise the reason why not.
  */
 const char *lin_key_refuse(const struct lin_key *k, const struct lin_node *node)
 {
@@ -308,22 +305,21 @@ const char *lin_key_refuse(const struct lin_key *k, const struct lin_node *node)
 }
 
 /**
- * lin_key_harmless() - whether nothing is lost by taking an operation now
- * @k: the object, with @near counted; nothing fits that changes nothing
- * @node: an operation that changes something and is not refused
+ * lin_key_harmless() - whether an operation can be linearized now without backtracking
+ * @k: the object, with @near up to date; no read-only operation can come next
+ * @node: an operation that changes the state and is not refused
  *
- * If any order goes on from here, one that begins with @node does.
+ * @node is harmless if, whenever a linearization continues from here, one continues with @node.
  *
- * List: where reads tell the element, no other one may be next; beyond what was
- * read, any order of the rest is as good as any other.
+ * List: where reads determine the next element, there is no alternative.  Beyond the longest read,
+ * all orders of the remaining appends are equivalent.
  *
- * Register: a write, if all who are left to read its value may be next too.
- * Take an order that goes on from here.  It does not begin with a read, as none
- * fits.  Put the write and those readers before it: what followed begins with
- * a write and does not care.  Take them out of their old places: reads leave
- * no gap, and whoever read what the write left there was one of them.  Only a
- * cas that was answered with no could care about a value that it did not
- * see, and one of unknown outcome need not be seen: not with cas.
+ * Register: a write is harmless if all remaining reads of its value are candidates too.  Proof: any
+ * valid continuation starts with a write, since no read can come next.  Move @node and those reads
+ * to the front.  The old first write does not depend on the value before it.  Nothing breaks at the
+ * old positions either: reads change nothing, and all readers of @node have moved with it.  The
+ * proof does not hold with cas, because a cas that failed or has an unknown outcome depends on the
+ * value without counting as its reader.
  *
  * Return: true if no other choice need be tried.
  */
@@ -337,7 +333,7 @@ bool lin_key_harmless(const struct lin_key *k, const struct lin_node *node)
 }
 
 /**
- * lin_key_apply() - do an operation
+ * lin_key_apply() - apply an operation to the object
  * @k: the object
  * @node: an operation that is not refused
  */

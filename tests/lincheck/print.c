@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * print.c - operations as lines of a history; text.c tells the format and reads it.
+ * print.c - prints operations as lines of a history.  text.c describes and parses the format.
  */
 #include <inttypes.h>
 
@@ -36,10 +36,10 @@ static void result_print(enum lin_model model, const struct lin_op *op,
 }
 
 /**
- * lin_op_print() - an operation as a line of a history
- * @model: of the history
+ * lin_op_print() - print an operation as a line of a history
+ * @model: model of the history
  * @op: the operation
- * @out: where to
+ * @out: output stream
  */
 void lin_op_print(enum lin_model model, const struct lin_op *op, FILE *out)
 {

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * search.c - looks for an order of the operations of one object.
+ * search.c - looks for a linearization of the operations on one object.
  *
- * The algorithm of Wing and Gong (1993) with the memory of Lowe (2017), as in Porcupine.  Calls
- * and returns stand in a list by time.  An operation may be next if it was called before the first
- * return that is left.  It is put into the order, and its two entries are lifted out of the list.
- * If no operation can be next, the last choice is undone and the following one tried.  A set of
- * operations, together with the state that they left, is tried only once.
+ * This is the algorithm of Wing and Gong (1993) with the memoization of Lowe (2017), as in
+ * Porcupine.  Calls and returns are kept in a list sorted by time.  An operation is a candidate if
+ * it was called before the first remaining return.  Linearizing it removes its two entries from the
+ * list.  If no candidate can come next, the search backtracks to the last choice.  Each set of
+ * linearized operations is tried only once with the same resulting state.
  *
- * An operation that changes nothing is put into the order as soon as it fits, because that never
- * spoils a later place.  The same is true of those that lin_key_harmless() lets through.  Neither
- * is a choice.  If each value is written only once, as clients should do, there is hardly a choice
- * left.  Then time grows with the number of operations.  Otherwise the limit may end the search.
+ * A read-only operation is linearized as soon as the model allows it, which never rules out a
+ * solution.  The same holds for operations that lin_key_harmless() accepts.  Neither kind needs
+ * backtracking.  If each value is written only once, as clients should ensure, few choices remain
+ * and the run time grows with the number of operations.  Otherwise the search may hit its limit.
  *
- * An operation of unknown outcome has no return.  So it may always be next, need not be in the
- * order, and is tried last.
+ * An operation of unknown outcome has no return.  So it stays a candidate, need not be linearized,
+ * and is tried last.
  *
- * A visited set is remembered by 128 bits that are as good as random.  If two sets had the same
- * bits, a good history could be called broken, but never a broken one good: what is accepted was
- * put into an order.
+ * Visited sets are stored as 128-bit hashes.  A collision could reject a good history, but never
+ * accept a bad one, because acceptance requires an actual linearization.
  */
 #include <stdlib.h>
 
@@ -30,7 +29,7 @@ struct moment {
 	bool call;
 };
 
-/* At the same time calls come first: what touches may be concurrent. */
+/* On equal timestamps, sort calls before returns, so that the operations count as concurrent. */
 static int moment_order(const void *a, const void *b)
 {
 	const struct moment *x = a, *y = b;
@@ -52,10 +51,10 @@ static uint64_t mix(uint64_t x)
 }
 
 /**
- * lin_search_init() - calls and returns by time, nothing in the order
- * @s: the search (out), for lin_search_free()
- * @k: the object, nothing done
- * @limit: steps after which to give up
+ * lin_search_init() - set up a search, with the calls and returns sorted by time
+ * @s: the search (out); release it with lin_search_free()
+ * @k: the object, in its initial state
+ * @limit: number of steps after which to give up
  */
 void lin_search_init(struct lin_search *s, struct lin_key *k, uint64_t limit)
 {
@@ -92,7 +91,7 @@ void lin_search_init(struct lin_search *s, struct lin_key *k, uint64_t limit)
 }
 
 /**
- * lin_search_free() - forget a search
+ * lin_search_free() - free a search
  * @s: the search
  */
 void lin_search_free(struct lin_search *s)
@@ -110,7 +109,7 @@ static void entry_lift(struct lin_search *s, uint32_t e)
 	s->entries[s->entries[e].next].prev = s->entries[e].prev;
 }
 
-/* Only in the reverse order of entry_lift(): the entry knows its neighbours. */
+/* Relink an entry through its old links.  Call this in the reverse order of entry_lift(). */
 static void entry_unlift(struct lin_search *s, uint32_t e)
 {
 	s->entries[s->entries[e].prev].next = e;
@@ -172,7 +171,7 @@ static void visited_grow(struct lin_search *s)
 	free(old);
 }
 
-/* Was there the same order, as a set, with the same state before? */
+/* Mark the current set of operations and state as visited.  Returns true if it already was. */
 static bool visited_before(struct lin_search *s)
 {
 	uint64_t print[2], i, state;
@@ -197,7 +196,7 @@ static bool visited_before(struct lin_search *s)
 	return false;
 }
 
-/* What changes nothing and fits; it may bring more into reach. */
+/* Linearize the read-only candidates that match the state.  This may expose new candidates. */
 static bool take_pure(struct lin_search *s)
 {
 	uint32_t e = s->entries[0].next, node;
@@ -239,7 +238,7 @@ static uint32_t harmless_find(struct lin_search *s)
 	return LIN_NONE;
 }
 
-/* All that is no choice. */
+/* Linearize every operation that needs no backtracking. */
 static void take_free(struct lin_search *s)
 {
 	uint32_t node;
@@ -256,7 +255,7 @@ static void take_free(struct lin_search *s)
 	}
 }
 
-/* The next choice here, after the one tried last.  LIN_NONE at first. */
+/* Linearize the next candidate after @last, or the first candidate if @last is LIN_NONE. */
 static bool take_choice(struct lin_search *s, uint32_t last)
 {
 	int unknown = last != LIN_NONE && !s->k->nodes[last].known;
@@ -281,7 +280,7 @@ static bool take_choice(struct lin_search *s, uint32_t last)
 	return false;
 }
 
-/* Undo the last choice and what followed from it. */
+/* Undo all steps back to and including the last choice.  Returns its node, or LIN_NONE. */
 static uint32_t choice_undo(struct lin_search *s)
 {
 	while (s->depth) {
@@ -306,9 +305,9 @@ static void dead_end(struct lin_search *s)
 }
 
 /**
- * lin_search_run() - look for an order
- * @s: the search, new or run to LIN_BROKEN before, which undid all
- * @stop: 0, or the dead end in which to stop, with everything in place
+ * lin_search_run() - look for a linearization
+ * @s: the search, either new or fully unwound by a run that returned LIN_BROKEN
+ * @stop: number of the dead end at which to stop without unwinding, or 0
  *
  * Return: LIN_GOOD, LIN_BROKEN, or LIN_UNDECIDED at the limit.
  */

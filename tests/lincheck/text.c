@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * text.c - histories as text, read; print.c writes the same.
+ * text.c - parses the text format of histories, which print.c writes.
  *
  * The first line that is not empty or a comment (#) names the model, each other
  * one is an operation, in any order.  Fields are separated by blanks; numbers
@@ -15,18 +15,17 @@
  *	CLIENT CALL RETURN [KEY/]append V		ok | INDEX
  *	CLIENT CALL RETURN [KEY/]read			- | V,V,... | N HASH
  *
- * CALL and RETURN are ns of one clock.  Without a KEY it is 0.  A is a number or
- * nil.  No element is appended to a list twice; a client that repeats an
- * append until it is answered has made one operation, from its first call.
- * INDEX, not 0, grows along the list, as the index in a log does.  A read tells
- * the list ("-" is empty) or its length and lin_list_hash().
+ * CALL and RETURN are nanoseconds on one clock.  KEY defaults to 0.  A is a number or nil.  No
+ * element is appended to a list twice: an append with its retries is one operation, which starts at
+ * the first call.  INDEX is nonzero and grows along the list, like a log index.  A read reports
+ * either the list ("-" if empty), or its length and lin_list_hash().
  *
  * RETURN is "-", and the result left out, if the outcome is unknown.  The result
  * "fail" means that the operation certainly had no effect; RETURN may then be
  * "-" too.
  *
- * A line that is not understood, the last one without its end too, makes the
- * whole file bad: half a history must not be judged.
+ * A malformed line or a missing final newline invalidates the whole file, because a partial history
+ * must not be checked.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -45,7 +44,7 @@ struct text {
 	uint32_t line;
 	enum lin_model model;
 	struct lin_history *h;
-	uint64_t *elements;		/* of a read */
+	uint64_t *elements;		/* buffer for the elements of a list read */
 	size_t cap;
 };
 
@@ -89,13 +88,13 @@ static bool value_parse(const struct text *t, const char *word, bool nil,
 	return *value != LIN_NIL || bad(t, "the value is too large: %s", word);
 }
 
-/* A word such as "write" or "7/write", without the key. */
+/* Parse the operation's name and optional key, such as "write" or "7/write". */
 static bool kind_parse(const struct text *t, char *word, struct lin_op *op)
 {
 	static const struct {
 		const char *name;
 		enum lin_kind kind;
-		enum lin_model model;	/* 0: of both */
+		enum lin_model model;	/* 0: valid in both models */
 	} kinds[] = {
 		{ "read", LIN_READ, 0 },
 		{ "write", LIN_WRITE, LIN_REGISTER },
@@ -149,7 +148,7 @@ static bool elements_parse(struct text *t, char *word, struct lin_op *op)
 	return true;
 }
 
-/* What came back, in the words behind the operation; *n are used up. */
+/* Parse the result that follows the operation.  Sets *n to the number of words consumed. */
 static bool result_parse(struct text *t, char **w, struct lin_op *op, int *n)
 {
 	const char *word = w[0];
@@ -234,7 +233,7 @@ static bool model_parse(struct text *t, char **w)
 
 static bool line_parse(struct text *t, char *line, size_t len)
 {
-	/* One more, so that words may be looked at behind the last. */
+	/* Spare NULL slots let the parsers look past the last word. */
 	char *w[TEXT_WORDS + 3] = { NULL };
 	char *rest = line, *word;
 	int n = 0;
@@ -283,7 +282,7 @@ static enum lin_verdict text_judge(const struct text *t, uint64_t limit)
 	struct lin_stats s;
 
 	lin_stats(t->h, &s);
-	/* Nothing was judged: whoever wrote the file made a mistake. */
+	/* An empty history proves nothing, and points to a bug in the program that wrote it. */
 	if (!s.ops) {
 		bad(t, "no operation");
 		return LIN_BAD;
@@ -300,14 +299,14 @@ static enum lin_verdict text_judge(const struct text *t, uint64_t limit)
 }
 
 /**
- * lin_file() - judge a history in a file
+ * lin_file() - check a history in a file
  * @in: the file
- * @name: how to call it
- * @limit: as of lin_judge()
+ * @name: file name for messages
+ * @limit: as for lin_judge()
  * @out: gets "ok NAME: ...", "NAME: not linearizable: ..." and an explanation,
  *	"NAME: undecided ..." or "NAME:LINE: ..."
  *
- * Return: as of lin_judge(), LIN_BAD too if it is no history.
+ * Return: as for lin_judge(); also LIN_BAD if the file is malformed.
  */
 enum lin_verdict lin_file(FILE *in, const char *name, uint64_t limit, FILE *out)
 {
