@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * command.h - the commands that logwrites-load proposes and logwrites knows again.
+ * command.h - the commands that logwrites-load proposes and logwrites recognizes.
  *
- * A command is its name, a blank, and bytes that follow from name and place, so
- * that no other command, and no mixture of two, is taken for it.
+ * A command is its name, a space, and bytes derived from the name and the offset.  So neither
+ * another command nor a mixture of two can be mistaken for it.
  */
 #ifndef _LOGWRITES_COMMAND_H
 #define _LOGWRITES_COMMAND_H
@@ -11,10 +11,10 @@
 #include <stdint.h>
 #include <string.h>
 
-#define COMMAND_NAME	40	/* with the NUL */
+#define COMMAND_NAME	40	/* maximum size of a name, including the NUL */
 #define COMMAND_MAX	16384
 
-/* Bytes of command @name, @len of them, more than COMMAND_NAME. */
+/* Generate the @len bytes of the command @name.  @len must exceed COMMAND_NAME. */
 static inline void command_fill(const char *name, char *to, uint32_t len)
 {
 	uint32_t n = strlen(name), i, h = 5381;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * judge.c - the promises of a node, and whether recovery finds them kept.
+ * judge.c - checks that a node's promises still hold after recovery.
  *
- *   committed	what a client was told is at its index, with its bytes, and so is
- *		all before it
- *   matched	what the node told a leader that it has, until a truncation begins
- *   voted	in the term of its vote no other vote is possible (Raft 5.2, 5.4)
- *   invented	no command but those that were tried before; no two entries of one
+ *   committed	an acknowledged command is intact at its index, and so are
+ *		all earlier entries
+ *   matched	entries confirmed to a leader survive until a truncation begins
+ *   voted	the node cannot vote twice in one term (Raft 5.2, 5.4)
+ *   invented	the log has only proposed commands, and no two entries share an
  *		index and term
  *
- * Recovery is raft_disk_recover(), as in the kernel, and what the next boot would
- * make durable, raft_disk_boot(): a vote counts as that boot knows it.
+ * As in the kernel, recovery is raft_disk_recover() followed by raft_disk_boot().  The term and
+ * vote are checked in the hard state that this next boot would write.
  */
 #include "judge.h"
 
@@ -23,10 +23,10 @@
 #include "command.h"
 
 /**
- * struct command - was tried
- * @name: of it
- * @len: bytes
- * @tried: number of the step
+ * struct command - a command that a client proposed
+ * @name: unique name
+ * @len: length in bytes
+ * @tried: number of the step that proposed the command
  */
 struct command {
 	char *name;
@@ -36,9 +36,9 @@ struct command {
 
 /**
  * struct seen - a record that was written
- * @index: of its entry
- * @term: of that
- * @crc: of its header
+ * @index: index of the entry
+ * @term: term of the entry
+ * @crc: header CRC
  * @chain: header CRC of the record before it
  */
 struct seen {
@@ -50,13 +50,13 @@ struct seen {
 
 /**
  * struct known - an entry that was found at an index
- * @next: another one at the same index
- * @term: of it
- * @data_crc: of its bytes
- * @len: of them
+ * @next: another entry at the same index
+ * @term: term of the entry
+ * @data_crc: CRC of the payload
+ * @len: length of the payload
  * @type: enum raft_entry_type
- * @committed: it is the one in the final log
- * @command: NULL if it is none
+ * @committed: this is the committed entry at its index, according to the final log
+ * @command: the entry's command, or NULL for other entry types
  */
 struct known {
 	struct known *next;
@@ -105,7 +105,7 @@ static struct command *command_find(struct judge *j, char *name)
 	return found ? *found : NULL;
 }
 
-/* The command whose bytes these are, all of them. */
+/* Find the proposed command that matches @data byte for byte, or return NULL. */
 static struct command *command_read(struct judge *j, const u8 *data, u32 len)
 {
 	char name[COMMAND_NAME], want[COMMAND_MAX];
@@ -137,7 +137,7 @@ static struct known **known_at(struct judge *j, u64 index)
 	return &j->known[index];
 }
 
-/* What recovery hands over for the first time; NULL if nobody tried it. */
+/* Look up an entry, and add it if it is new.  Returns NULL if its command was never proposed. */
 static struct known *learn(struct judge *j, const struct raft_disk_record *rec,
 			   const u8 *data)
 {
@@ -216,8 +216,8 @@ static int image_read(void *ctx, u64 pos, void *buf, u32 len)
 /* --- promises ------------------------------------------------------------- */
 
 /**
- * judge_learn() - take note of a command before the recording is replayed
- * @j: the judge, @j->now is the number of the step
+ * judge_learn() - register a command before the recording is replayed
+ * @j: the checker; @j->now is the number of the step
  * @s: STEP_TRY
  */
 void judge_learn(struct judge *j, const struct step *s)
@@ -232,15 +232,14 @@ void judge_learn(struct judge *j, const struct step *s)
 }
 
 /**
- * judge_write() - take note of the records that a write completes
- * @j: the judge, after the final look: it knows which log this is; the write is in
- *	@j->image
- * @pos: byte position
- * @len: how many
+ * judge_write() - register the records that a write completes
+ * @j: the checker, after the final pass has identified the log; @j->image includes the write
+ * @pos: byte offset of the write
+ * @len: length of the write
  *
- * What the page cache writes may have parts of records.
+ * A write from the page cache may contain partial records.
  *
- * Return: false if an entry is no command that was tried; see @j->why.
+ * Return: false if an entry's command was never proposed; see @j->why.
  */
 bool judge_write(struct judge *j, u64 pos, u32 len)
 {
@@ -273,10 +272,10 @@ bool judge_write(struct judge *j, u64 pos, u32 len)
 }
 
 /**
- * judge_trace_back() - which of the entries that were cut are the committed ones
- * @j: the judge, after judge_write() of all in the order of submission
+ * judge_trace_back() - find the committed entries that compaction has dropped
+ * @j: the checker, after judge_write() of all writes in submission order
  *
- * From the first one in the final log each record names the one before it.
+ * Follows the chain of header CRCs backwards from the first record of the final log.
  */
 void judge_trace_back(struct judge *j)
 {
@@ -334,11 +333,11 @@ static bool voted(struct judge *j, u64 term, u32 vote)
 }
 
 /**
- * judge_step() - take note of what was promised
- * @j: the judge, @j->now is the number of the step
+ * judge_step() - record the promise that a step makes
+ * @j: the checker; @j->now is the number of the step
  * @s: the step
  *
- * Return: false if it contradicts what was promised before; see @j->why.
+ * Return: false if the step contradicts an earlier promise; see @j->why.
  */
 bool judge_step(struct judge *j, const struct step *s)
 {
@@ -398,7 +397,7 @@ static bool kept(struct judge *j)
 
 /**
  * judge_image() - would a node that boots from this disk keep its promises?
- * @j: the judge; a @j->final look makes the log that is there the committed one
+ * @j: the checker; with @j->final, the entries found are marked as committed
  *
  * Return: false if not; see @j->why.
  */
@@ -413,7 +412,7 @@ bool judge_image(struct judge *j)
 	s->buf = j->buf;
 	s->size = j->size;
 	err = raft_disk_recover(s);
-	/* Not yet formatted, and nothing was said. */
+	/* An unformatted disk is fine as long as the node has promised nothing. */
 	if (err == -EMEDIUMTYPE && s->blank && !j->term && !j->match && !j->acked)
 		return true;
 	if (err == -ECANCELED)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * judge.h - what a node has promised so far, and whether a disk keeps it.
+ * judge.h - tracks a node's promises, and checks a disk image against them.
  *
- * Must never look at how a disk came to be as it is.
+ * The verdict must never depend on how the image was produced.
  */
 #ifndef _LOGWRITES_JUDGE_H
 #define _LOGWRITES_JUDGE_H
@@ -15,31 +15,31 @@ struct known;
 struct seen;
 
 /**
- * struct judge - promises, and what is known of entries
- * @image: the disk
- * @size: bytes of it
- * @now: number of the step that happens
- * @acked: every entry up to here is committed, and this node was of the majority
- * @match: the node said that its log is durable up to here
- * @term: the highest term that it spoke in
- * @vote: its vote in @term, 0 if it told none
- * @final: the last look: the committed entries become known
- * @laps: statistics: how often the log has gone round its ring
- * @cut: statistics: entries that are not in the final log any more
- * @acks: statistics
+ * struct judge - the checker's state: the node's promises and the known entries
+ * @image: contents of the disk
+ * @size: size of @image in bytes
+ * @now: number of the current step
+ * @acked: highest index that was committed with this node in the quorum
+ * @match: highest index that the node has reported as durable
+ * @term: highest term in which the node sent a message
+ * @vote: the node's vote in @term, or 0 if it announced none
+ * @final: this is the pass over the final image, which identifies the committed entries
+ * @laps: statistics: times that the log has wrapped around
+ * @cut: statistics: entries dropped by compaction
+ * @acks: statistics: acknowledged commands
  * @votes: statistics: terms with a vote
- * @truncations: statistics
+ * @truncations: statistics: log truncations
  *
- * @why: what is wrong, if something is
- * @known: private: by index, what was found there
+ * @why: error message of the last failed check
+ * @known: private: the entries found at each index
  * @n_known: private: length of @known
  * @first: private: index of the first entry in the final log, 0 if none
  * @first_chain: private: header CRC of the record before it
  * @seen: private: the records that were written
- * @n_seen: private: how many
- * @commands: private: those that were tried, a tree by name
- * @scan: private: recovery
- * @buf: private: its memory
+ * @n_seen: private: length of @seen
+ * @commands: private: tree of the proposed commands, by name
+ * @scan: private: recovery state
+ * @buf: private: buffer for recovery
  */
 struct judge {
 	u8 *image;

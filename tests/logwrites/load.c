@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * load.c - logwrites-load: clients that note in the kernel's trace what they
- * propose, before they do, and what was acknowledged, after it was.
+ * load.c - logwrites-load: clients that log each command in the kernel's trace, before they propose
+ * it and again after it is acknowledged.
  *
  *	logwrites-load [-q] [-s SEED] [-n COMMANDS] GROUP NAME THREADS SECONDS NODE...
  *
- * THREADS clients at each node, which is in the network namespace n<NODE>.  The
- * notes are lines of trace_marker, on the clock of all other events there:
+ * Runs THREADS clients on each NODE, in the network namespace n<NODE>.  They write these lines to
+ * trace_marker, which puts them on the same clock as all other trace events:
  *
  *	try COMMAND LENGTH		COMMAND is NAME-NODE.THREAD-NUMBER
  *	ack INDEX COMMAND		not with -q
  *
- * -q: an acknowledgment means nothing for the node that is recorded, for it may
- * not have been one of the majority.
+ * Use -q if the recorded node may be outside the quorum, so that an acknowledgment says nothing
+ * about its disk.
  *
  * Ends early when each client has proposed COMMANDS, or when the log is full.
  * Never proposes a command twice.
@@ -32,7 +32,7 @@
 #include "command.h"
 
 #define TIMEOUT_MS	5000
-#define REST_US		20000		/* after an error */
+#define REST_US		20000		/* delay after an error */
 
 /* The command line; constant once the clients run. */
 static struct {
@@ -49,10 +49,10 @@ static int marker = -1;
 
 /**
  * struct client - proposes one command after the other
- * @fd: its node
- * @node: id of that
- * @id: among the clients of the node
- * @seed: of its random numbers
+ * @fd: /dev/raft, attached to the group
+ * @node: node id
+ * @id: client number on that node
+ * @seed: state for rand_r()
  */
 struct client {
 	pthread_t thread;
@@ -76,14 +76,14 @@ static time_t now(void)
 	return ts.tv_sec;
 }
 
-/* Without its note a command or an acknowledgment would be held against us. */
+/* A failed write is fatal, because the checker needs every proposal and acknowledgment. */
 static void note(const char *line)
 {
 	if (write(marker, line, strlen(line)) != (ssize_t)strlen(line))
 		die("trace_marker", errno);
 }
 
-/* Mostly short, so that many share a write; some take more than a few sectors. */
+/* Most commands are short, so that many share a write.  A few span many sectors. */
 static uint32_t length(struct client *c)
 {
 	unsigned int dice = rand_r(&c->seed) % 100;
@@ -128,7 +128,7 @@ static void *client_main(void *arg)
 	return NULL;
 }
 
-/* The device belongs to the namespace of whoever opens it. */
+/* Enter a node's network namespace.  An open /dev/raft stays bound to the opener's namespace. */
 static void enter(unsigned int node)
 {
 	char path[64];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * logwrites.c - the power fails at every moment of a recording.
+ * logwrites.c - simulates a power failure at every point of a recording.
  *
  *	logwrites [-n POINTS] [-m LEAST] [-s SEED] DISK LOG TRACE
  *
@@ -8,18 +8,18 @@
  * (recording.h).  Whenever a write or a flush is about to complete, these states
  * of the disk are tried:
  *
- *	flush	what is durable, and nothing of what is not
- *	prefix	also the first sectors, in the order of submission, of what is not
- *	subset	also any sectors of what is not: writes in flight, and those that
+ *	flush	only the durable writes
+ *	prefix	plus the first sectors of the pending writes, in submission order
+ *	subset	plus random sectors of the pending writes: those in flight, and those that
  *		completed without FUA and were not flushed since
- *	boot	one of those, and some or all of what the next boot writes to it, and
- *		then a new leader
+ *	boot	one of the above, plus some or all of the writes of a node that boots
+ *		and becomes leader
  *
- * -n POINTS prefixes and as many subsets each time, and a boot now and then.  Each
- * state is judged by what was promised until then (judge.h).
+ * Each time, it tries POINTS prefixes, POINTS subsets and an occasional boot.  Each state is
+ * checked against the promises made up to that point (judge.h).
  *
- * Exits with 0 if all promises are kept; 1 if one is not: "lost: ..."; 2 if this is
- * no recording, or has fewer than LEAST states.
+ * Exits with 0 if all promises hold, with 1 and "lost: ..." if one is broken, and with 2 if the
+ * recording is invalid or yields fewer than LEAST states.
  */
 #include <fcntl.h>
 #include <inttypes.h>
@@ -31,10 +31,10 @@
 #include "judge.h"
 #include "recording.h"
 
-#define POINTS_MAX	64	/* prefixes, or subsets, at a time */
-#define BOOT_EACH	4	/* one state of so many is booted */
+#define POINTS_MAX	64	/* limit on -n POINTS */
+#define BOOT_EACH	4	/* boot from one in this many states */
 #define FAR_TERM	1000000
-#define LOST_MAX	5	/* told; then it ends */
+#define LOST_MAX	5	/* stop after this many broken promises */
 
 /**
  * struct pending - a write that is not durable
@@ -47,7 +47,7 @@ struct pending {
 };
 
 /**
- * struct undo - a sector as it was
+ * struct undo - the previous contents of a sector
  * @pos: byte position
  * @old: its bytes
  */
@@ -57,26 +57,26 @@ struct undo {
 };
 
 /**
- * struct replay - a recording on its way
+ * struct replay - the state of a replay
  * @rec: the recording
- * @judge: has the disk
- * @pending: in the order of submission
- * @n_pending: how many
- * @flushes: numbers of the steps that began a flush
- * @n_flushes: how many
- * @undo: what a state has changed
- * @n_undo: how many
- * @hash: of the states of this moment
- * @n_hash: how many
- * @points: prefixes and subsets each time
- * @seed: of random numbers
- * @flush: statistics: states
- * @prefix: statistics: states
- * @subset: statistics: states
- * @boot: statistics: states
- * @boots: statistics: boots that were recorded
- * @incarnation: of the last of them
- * @lost: promises that were not kept
+ * @judge: the checker, which holds the disk image
+ * @pending: writes that are not yet durable, in submission order
+ * @n_pending: length of @pending
+ * @flushes: step numbers at which the flushes in flight began
+ * @n_flushes: length of @flushes
+ * @undo: sectors that the current crash state has overwritten
+ * @n_undo: length of @undo
+ * @hash: hashes of the crash states tried at the current step
+ * @n_hash: length of @hash
+ * @points: number of prefixes, and of subsets, to try at each step
+ * @seed: state of the random number generator
+ * @flush: statistics: "flush" states tried
+ * @prefix: statistics: "prefix" states tried
+ * @subset: statistics: "subset" states tried
+ * @boot: statistics: "boot" states tried
+ * @boots: statistics: real boots in the recording
+ * @incarnation: incarnation of the last real boot
+ * @lost: number of broken promises
  */
 struct replay {
 	struct recording rec;
@@ -116,7 +116,7 @@ static void lost(struct replay *r, const char *what)
 	r->lost++;
 }
 
-/* --- a state, and back ----------------------------------------------------- */
+/* --- crash states ---------------------------------------------------------- */
 
 static void put_sector(struct replay *r, const struct written *w, u32 i)
 {
@@ -136,7 +136,7 @@ static void undo_all(struct replay *r)
 	}
 }
 
-/* Whether all of it was put there: now and then only some sectors. */
+/* Apply either all of a write or random sectors of it.  Returns true in the first case. */
 static bool put_some(struct replay *r, const struct written *w)
 {
 	bool all = !(draw(r) % 3);
@@ -161,7 +161,7 @@ static bool put_boot(struct replay *r, struct raft_disk_state *st)
 	return put_some(r, &w);
 }
 
-/* What a new leader writes, in a term that is far from those of the recording. */
+/* Write a new leader's no-op, in a term far above all terms in the recording. */
 static bool put_noop(struct replay *r, const struct raft_disk_state *st)
 {
 	const struct raft_disk_scan *scan = &r->judge.scan;
@@ -186,7 +186,7 @@ static bool put_noop(struct replay *r, const struct raft_disk_state *st)
 	return put_some(r, &w);
 }
 
-/* It boots, leads, and the power fails in the middle of that. */
+/* Simulate a second power failure while the node boots and becomes leader. */
 static void boot(struct replay *r)
 {
 	struct judge *j = &r->judge;
@@ -207,7 +207,7 @@ static void boot(struct replay *r)
 	lost(r, "boot");
 }
 
-/* Judges what is there, and what becomes of it. */
+/* Check the current disk image, and sometimes also a boot from it. */
 static void judge_state(struct replay *r, const char *what, u64 *count)
 {
 	++*count;
@@ -217,7 +217,7 @@ static void judge_state(struct replay *r, const char *what, u64 *count)
 		boot(r);
 }
 
-/* Was the same state tried at this moment?  A hash of its sectors tells. */
+/* Was this crash state already tried at this step?  Compares hashes of the sector positions. */
 static bool repeated(struct replay *r)
 {
 	u64 h = 1469598103934665603ULL;
@@ -252,7 +252,7 @@ static void put_prefix(struct replay *r, u32 sectors)
 		}
 }
 
-/* Of each write nothing, all, or every sector by a throw of its own. */
+/* For each pending write, apply nothing, everything, or a random subset of its sectors. */
 static void put_subset(struct replay *r)
 {
 	u32 i, k, how;
@@ -265,7 +265,7 @@ static void put_subset(struct replay *r)
 	}
 }
 
-/* All that may be found if the power fails now. */
+/* Check the disk states that a power failure at this step could leave. */
 static void power_fails(struct replay *r)
 {
 	const struct raft_disk_state *st = &r->judge.scan.state;
@@ -279,7 +279,9 @@ static void power_fails(struct replay *r)
 	repeated(r);
 	judge_state(r, "flush", &r->flush);
 	undo_all(r);
-	/* A real one has the time in it, one that was only tried is the next. */
+	/*
+	 * Count real boots: their incarnation is a timestamp, while a simulated boot only adds 1.
+	 */
 	if (st->incarnation > r->incarnation + 1) {
 		r->incarnation = st->incarnation;
 		r->boots++;
@@ -296,7 +298,7 @@ static void power_fails(struct replay *r)
 	}
 }
 
-/* --- time goes on ------------------------------------------------------------ */
+/* --- replay ------------------------------------------------------------------ */
 
 static void make_durable(struct replay *r, u32 i)
 {
@@ -360,7 +362,7 @@ static void step(struct replay *r, const struct step *s)
 	}
 }
 
-/* From zeros to the end, and the power fails whenever something is about to end. */
+/* Replay onto a zeroed disk, with a power failure before each write or flush completes. */
 static void run(struct replay *r)
 {
 	struct judge *j = &r->judge;
@@ -378,8 +380,8 @@ static void run(struct replay *r)
 }
 
 /*
- * The end first: which commands there are, and which entries are the committed
- * ones.  What was recorded must have made the disk what it is.
+ * Before the replay, collect all commands and find the committed entries from the final disk.  Also
+ * verify that the recorded writes reproduce that disk.
  */
 static void learn(struct replay *r, const u8 *disk)
 {

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * recording.c - reads the log of dm-log-writes and the trace, and brings them
- * together.
+ * recording.c - reads the dm-log-writes log and the trace, and matches them up.
  *
- * The format of the former is drawn in drivers/md/dm-log-writes.c: a superblock
- * of one sector, then one sector and the data for each write.  Of the latter it
- * takes the lines that logwrites-guest.sh has asked for and refuses a trace that
- * is not complete: a promise that is missing is one that nobody would check.
+ * drivers/md/dm-log-writes.c describes the log format: a one-sector superblock, then a header
+ * sector and the data for each write.  The trace has the events that logwrites-guest.sh enables.
+ * An incomplete trace is rejected, because a missing promise would go unchecked.
  */
 #include "recording.h"
 
@@ -30,8 +28,8 @@
 #define IN_FLIGHT	64
 
 /**
- * recording_bad() - end: this is no recording
- * @format: why, as printf
+ * recording_bad() - report an unusable recording, and exit
+ * @format: printf format of the message
  */
 void recording_bad(const char *format, ...)
 {
@@ -64,7 +62,7 @@ static const u8 *map(const char *path, u64 *size)
 	return p;
 }
 
-/* One entry at @pos; the position of the next one. */
+/* Parse the entry at @pos.  Returns the position of the next entry. */
 static u64 log_entry(struct recording *rec, const u8 *p, u64 pos, u64 size)
 {
 	u64 sector = raft_get_le64(p + pos);
@@ -128,11 +126,11 @@ static struct step *add(struct recording *rec, enum step_kind kind, u32 line)
 	return s;
 }
 
-/* The k-th submission of a place is the k-th write there. */
+/* Match the k-th submission for a disk range with the k-th logged write to that range. */
 static struct written *submitted(struct recording *rec, u64 pos, u32 len,
 				 u32 line)
 {
-	static u32 first;	/* all before are taken */
+	static u32 first;	/* all earlier writes are already matched */
 	u32 i;
 
 	while (first < rec->n_writes &&
@@ -150,7 +148,7 @@ static struct written *submitted(struct recording *rec, u64 pos, u32 len,
 		      line, len, pos);
 }
 
-/* The oldest one in flight at a place; each is put there by block_line(). */
+/* The writes in flight, oldest first.  block_line() adds them. */
 static struct written *flight[IN_FLIGHT];
 static u32 n_flight;
 
@@ -235,8 +233,8 @@ static void promise(struct recording *rec, enum step_kind kind, u64 value,
 }
 
 /*
- * What a message that leaves the recorded node promises.  A request for votes
- * and all that a leader sends: it voted for itself (Raft 5.2).
+ * Record the promises in a message from the recorded node.  A vote request or any message from a
+ * leader implies that the node voted for itself (Raft 5.2).
  */
 static void message_line(struct recording *rec, const char *text, u32 line)
 {
@@ -319,7 +317,7 @@ static void trace_load(struct recording *rec, const char *path)
  * @log: the log device of dm-log-writes
  * @trace: the trace
  *
- * Ends the program if they are not complete or do not belong together.
+ * Exits if the files are incomplete or do not belong together.
  */
 void recording_load(struct recording *rec, const char *log, const char *trace)
 {

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * recording.h - what a node wrote, when, and what it promised meanwhile.
+ * recording.h - a timeline of a node's disk writes and promises.
  *
- * A recording is two files of the machine that ran the node: the log device of
- * dm-log-writes, which has the bytes of each write and whether it was FUA or a
- * flush; and the trace, on one clock ("counter"), which has when each write was
- * submitted and completed and what the node and its clients said in between.
- * dm-log-writes alone does not tell what was in flight at the same time.
+ * A recording consists of two files from the node's machine.  The dm-log-writes log has the data of
+ * each write and its FUA and flush flags.  The trace orders, on one clock ("counter"), the
+ * submission and completion of each write and the messages of the node and its clients.
+ * dm-log-writes alone does not show which writes were in flight together.
  */
 #ifndef _LOGWRITES_RECORDING_H
 #define _LOGWRITES_RECORDING_H
@@ -15,18 +14,18 @@
 
 #define SECTOR		512
 
-/* What happened, in the order of the trace. */
+/* Types of trace events.  The @names are members of struct step. */
 enum step_kind {
 	STEP_SUBMIT,		/* @write goes to the device */
 	STEP_COMPLETE,		/* @write is done: durable if it is FUA */
-	STEP_FLUSH,		/* what is complete now ... */
-	STEP_FLUSHED,		/* ... is durable now */
+	STEP_FLUSH,		/* a flush begins; it covers the writes completed so far */
+	STEP_FLUSHED,		/* the flush ends; the writes that it covers are durable */
 	STEP_TRY,		/* @name, of @value bytes, is about to be proposed */
 	STEP_ACK,		/* a client was told that @name is at index @value */
-	STEP_MATCH,		/* the node told that it has all up to @value */
-	STEP_VOTE,		/* it told that it voted for @node in term @value */
-	STEP_TERM,		/* it answered in term @value */
-	STEP_TRUNCATE,		/* its log is about to be cut before @value */
+	STEP_MATCH,		/* the node confirmed its log up to index @value */
+	STEP_VOTE,		/* the node announced a vote for @node in term @value */
+	STEP_TERM,		/* the node replied in term @value */
+	STEP_TRUNCATE,		/* the log is about to be truncated from index @value */
 	STEP_KINDS
 };
 
@@ -34,10 +33,10 @@ enum step_kind {
  * struct written - a write to the device
  * @pos: byte position
  * @len: bytes, a multiple of SECTOR; 0: a flush
- * @data: them
+ * @data: the bytes written
  * @fua: durable when it is complete
- * @flush: makes durable what was complete when it was submitted
- * @matched: a step of the trace is about it
+ * @flush: makes all writes durable that completed before its submission
+ * @matched: the write was found in the trace
  */
 struct written {
 	u64 pos;
@@ -51,11 +50,11 @@ struct written {
 /**
  * struct step - an event of the trace
  * @kind: enum step_kind
- * @node: see there
- * @line: of the trace, for messages
- * @value: see there
- * @write: see there
- * @name: see there
+ * @node: node id; see enum step_kind
+ * @line: line number in the trace, for messages
+ * @value: length, index or term; see enum step_kind
+ * @write: the write that is submitted or completed
+ * @name: name of the command
  */
 struct step {
 	enum step_kind kind;
@@ -67,12 +66,12 @@ struct step {
 };
 
 /**
- * struct recording - all of it
- * @writes: as dm-log-writes has them
- * @n_writes: how many
- * @steps: in the order of time
- * @n_steps: how many
- * @end: byte position behind the last byte that was ever written
+ * struct recording - the parsed write log and trace
+ * @writes: the writes, in the order of the dm-log-writes log
+ * @n_writes: length of @writes
+ * @steps: the trace events, in time order
+ * @n_steps: length of @steps
+ * @end: highest end offset of any write
  */
 struct recording {
 	struct written *writes;
