@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * conf_fuzz.c - raft.conf(5) from any bytes: no crash, and complaints are
- * complete lines, as many as are counted.
+ * conf_fuzz.c - fuzzes the raft.conf(5) parser.
+ *
+ * The parser must not crash, and must print one complete line for each error that it counts.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -28,10 +29,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fflush(err);
 	for (i = 0; i < len; i++)
 		lines += complaints[i] == '\n';
-	/* A warning and the last word on too many of them are not counted. */
+	/*
+	 * Up to two lines are not counted: a warning, and the note that there are too many errors.
+	 */
 	if (lines < n || lines > n + 2)
 		abort();
-	/* What is good must be fit to be started. */
+	/* A configuration without errors must be usable to start a group. */
 	if (!n) {
 		if (!conf.group_id || conf.n_peers > RAFT_NODES_MAX)
 			abort();

@@ -2,12 +2,13 @@
 /*
  * disk_fuzz.c - libFuzzer over recovery of the on-disk format.
  *
- * The input is a script of operations on the image of disk_cases.h: what the log
- * does (write, truncate, cut, begin anew, boot, note as durable) and what happens to disks (bytes
- * and sectors change, move, vanish), some with checksums mended, as malice would.
- * Whatever the image, recovery must not touch memory that is not its own; what it
- * hands over must have been written, unless checksums were forged; and once it
- * accepts a log, booting and writing on it must be accepted again.
+ * The input is a script of operations on the disk image of disk_cases.h: log operations (write,
+ * truncate, compact, reset, boot, mark as durable) and disk faults (bytes and sectors change, move
+ * or are zeroed).  Some faults also forge a matching checksum.
+ *
+ * On any image, recovery must stay within its buffers.  It must return only entries that were
+ * written, unless checksums were forged.  Once it accepts a log, it must accept that log again
+ * after a boot and further writes.
  */
 #include <stdint.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@
 
 #include "tests/disk_cases.h"
 
-#define AREA	32768	/* bytes of records, of a small ring a quarter */
+#define AREA	32768	/* size of the record area; a small ring has a quarter of this */
 
 struct input {
 	const uint8_t *p;
@@ -25,7 +26,7 @@ struct input {
 static u8 image[IMG_SIZE];
 static u8 scan_buf[RAFT_DISK_BUF];
 static bool forged;
-static bool older;	/* an entry may be one that was truncated */
+static bool older;	/* recovery may return an entry that was truncated */
 
 static void expect(struct disk_env *env, bool ok, const char *what, int line)
 {
@@ -55,7 +56,7 @@ static u32 place(struct input *in)
 	return take(in, 2) % (RAFT_DISK_DATA_POS + AREA);
 }
 
-/* Mend the checksum of whatever structure begins here. */
+/* Recompute the checksum of the on-disk structure at @pos. */
 static void mend(struct disk_env *env, u32 pos)
 {
 	u32 crc;
@@ -99,7 +100,10 @@ static int recover(struct disk_env *env)
 	return raft_disk_recover(&env->s);
 }
 
-/* As the kernel boots, damaged or not; the marks for truncation come from the good records. */
+/*
+ * Boot as the kernel does, even from a damaged log.  The positions for later truncations come from
+ * the intact records.
+ */
 static bool boot(struct disk_env *env)
 {
 	u64 index;
@@ -109,7 +113,7 @@ static bool boot(struct disk_env *env)
 	if (env->s.super.data_end > RAFT_DISK_DATA_POS + AREA ||
 	    env->s.tail.index >= IMG_ENTRIES)
 		return false;
-	/* What a truncation left may lie in the place of what is damaged. */
+	/* Records left over from a truncation may appear in place of the damaged ones. */
 	older |= env->s.mends && env->s.tail.index < env->s.state.durable;
 	index = env->s.tail.index;
 	env->sb = env->s.super;
@@ -131,7 +135,7 @@ static bool write_some(struct disk_env *env, u32 n, u32 len, u32 up)
 	return true;
 }
 
-/* Entries behind the base. */
+/* Number of entries after the base. */
 static u32 above(const struct disk_env *env)
 {
 	return (u32)(env->tail.index - env->st.base.index);
@@ -195,9 +199,9 @@ static void operate(struct disk_env *env, struct input *in)
 }
 
 /*
- * Nothing is left of a write once its log was booted.  A header whose checksum
- * is bad may look like one all the same: its epoch may have decayed, or the hard
- * state's been forged.  It only words the report.
+ * After a boot, recovery must find no torn write.  The exception is a header with a bad checksum,
+ * which can look torn if its epoch is corrupt or the hard state is forged.  That affects only the
+ * wording of the report.
  */
 static bool whole(const struct disk_env *env)
 {
@@ -225,7 +229,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		operate(&env, &in);
 	if (!boot(&env))
 		return 0;
-	/* What was accepted once is accepted with all that is put on it. */
+	/* A log that was accepted once must be accepted again, also after more writes. */
 	EXPECT(&env, recover(&env) == 0 && env.s.tail.index == env.tail.index);
 	EXPECT(&env, whole(&env));
 	if (write_some(&env, 2, 100, 0)) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * etcd_fuzz.c - what clients and other programs can send to raft-etcd: no crash, and a state
- * that goes through a snapshot as it is.
+ * etcd_fuzz.c - fuzzes raft-etcd's store with client transactions and raw log commands.
+ *
+ * The store must not crash, and its state must survive a snapshot round trip unchanged.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * grpc_fuzz.c - what clients of raft-etcd can send by HTTP/2 and by HTTP/1.1: no crash, and no
- * request that is lost in memory.
+ * grpc_fuzz.c - fuzzes raft-etcd's HTTP/2 and HTTP/1.1 input for crashes and leaked requests.
  *
- * The first byte says in which way the others come: as they are, or as messages of a call.
+ * The first byte selects how the rest is sent: as raw bytes, or as the messages of a gRPC call.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +68,7 @@ static void frame_add(struct buffer *b, char type, char flags, const void *data,
 	buffer_add(b, data, len);
 }
 
-/* POST by http to the authority "a": names and values by HPACK's table, or as they are. */
+/* Add a HEADERS frame for POST http://a/@method, using HPACK's static table and literals. */
 static void call_add(struct buffer *b, const char *method)
 {
 	struct buffer head = {};
@@ -81,7 +80,7 @@ static void call_add(struct buffer *b, const char *method)
 	buffer_free(&head);
 }
 
-/* Each message is one byte with its length, and so many bytes. */
+/* Add a DATA frame.  In the fuzz input, each message is a length byte followed by its payload. */
 static void messages_add(struct buffer *b, const unsigned char *data, size_t size)
 {
 	struct buffer m = {};
@@ -127,7 +126,7 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 	close(sockets[1]);
 	if (server_count.connections || server_count.buffered)
 		abort();
-	/* What its client has left is proposed, and ends. */
+	/* Propose and complete any requests that the client left behind. */
 	api_turn();
 	raftko_close(etcd.replica);
 	store_free(&etcd.store);

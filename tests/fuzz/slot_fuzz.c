@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * slot_fuzz.c - the head of a snapshot's file and the image behind it, from bytes
- * nobody vouches for.  What is taken must lie within the file, and be written the
- * same again.
+ * slot_fuzz.c - fuzzes the decoders of a snapshot file's header and image.
  *
- * An input is the two copies of a head, and then an image.  slot_seeds.sh makes some.
+ * An accepted header must stay within the file, and must survive an encode/decode round trip.
+ *
+ * An input is the two copies of the header, followed by an image.  slot_seeds.sh writes seeds.
  */
 #include <stdlib.h>
 
@@ -14,14 +14,14 @@
 #define COPY_BYTES	sizeof(struct raft_snapshot_head_le)
 #define IMAGE_AT	(RAFT_SNAPSHOT_HEAD_COPIES * COPY_BYTES)
 
-/* Of core/image.c, which tells nobody. */
+/* The image layout, which is private to core/image.c. */
 #define IMAGE_HEAD	680
 #define IMAGE_LENGTH	8
 #define IMAGE_INDEX	24
 #define IMAGE_TERM	32
 #define IMAGE_CRC	80
 
-/* Else hardly any input would get past the checksum. */
+/* Fix up the magic and the checksum, or almost every input would be rejected at once. */
 static void mend(u8 *copy)
 {
 	struct raft_snapshot_head_le le;
@@ -63,7 +63,7 @@ static void check(const struct raft_snapshot_head *slot, u64 size)
 		abort();
 }
 
-/* The allocation ends with the image: ASan sees each byte beyond. */
+/* Check the image in an exact-size allocation, so that ASan catches any overrun. */
 static void check_image(const u8 *data, u64 len)
 {
 	struct raft_snapshot of = { .id = 1, .total = len };

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# slot_seeds.sh - writes the seed corpus of slot_fuzz: two copies of the head of a
-# snapshot's file, and an image. The fuzzer mends magic numbers and checksums.
+# slot_seeds.sh - writes the seed corpus of slot_fuzz: two copies of a snapshot file's header,
+# followed by an image. The fuzzer fixes up magic numbers and checksums.
 #
 #   slot_seeds.sh [DIR]
 set -eu
@@ -19,12 +19,12 @@ head_() { # head_ STATE GENERATION INDEX TOTAL STORED IMAGE [VERSION [INCOMPAT]]
 	le 8 1234; le 8 5678; le 8 "$2"; le 8 "$3"; le 8 5; le 8 4711; le 8 "$4"; le 8 "$5"
 	le 4 3; le 4 "$6"; zeros 148; le 4 0
 }
-image() { # image SESSIONS CLIENTS: with one member
+image() { # image SESSIONS CLIENTS: print the image of a group with one member
 	local i
 	printf RFTS; le 4 1; le 4 $((680 + $1 * 32 + $2 * 40)); le 4 "$1"; le 4 "$2"; le 4 1
 	le 8 1000; le 8 5; le 8 7; le 8 99; le 8 3
 	le 8 0; le 4 0; le 4 0; le 4 0; le 4 0
-	le 4 9; zeros 60				# who left
+	le 4 9; zeros 60				# former members
 	printf '\1\1\1\0'; le 4 0; le 8 0		# the configuration
 	le 4 3; le 4 0; zeros 24; zeros $((15 * 32))
 	for ((i = 1; i <= $1; i++)); do le 4 "$i"; le 4 0; le 8 99; le 8 4; le 8 900; done

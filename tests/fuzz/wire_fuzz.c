@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wire_fuzz.c - datagrams and messages from any bytes.
+ * wire_fuzz.c - fuzzes the decoders of datagrams and messages.
  *
- * The first byte says how to read the rest: as a message, as packets of datagrams, or
- * as a message under a checksum made good.  What is accepted must obey the limits and,
- * encoded again, be the same bytes.
+ * The first byte selects how to interpret the rest: as a message, as packets of datagrams, or as a
+ * message with fixed-up checksums.  An accepted message must obey the limits, and must encode back
+ * to the same bytes.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +58,7 @@ static void put_crc(u8 *at, u32 crc)
 	memcpy(at, &v, sizeof(v));
 }
 
-/* The sums of the datagrams of a packet, as far as they are there. */
+/* Fix up the checksum of each datagram in a packet, which may be truncated. */
 static void fix_packet(u8 *buf, size_t len)
 {
 	const size_t at = offsetof(struct raft_wire_frag, crc);
@@ -80,7 +80,7 @@ static void fix_packet(u8 *buf, size_t len)
 	}
 }
 
-/* The sums of the commands, as far as they are there, then that of the headers. */
+/* Fix up the checksum of each complete command, then the checksum of the headers. */
 static void fix_message(u8 *buf, size_t len)
 {
 	const size_t at = offsetof(struct raft_wire_header, crc);
@@ -109,7 +109,7 @@ static void fix_message(u8 *buf, size_t len)
 	put_crc(buf + at, ~crc32c(crc, buf + head, end - head));
 }
 
-/* What was asked for lies within its message. */
+/* A burst must not include fragments beyond the end of its message. */
 static void check_burst(const struct raft_frag_burst *b)
 {
 	u32 i, n = raft_frag_count(b->total, RAFT_FRAG_DATA);
@@ -121,7 +121,7 @@ static void check_burst(const struct raft_frag_burst *b)
 
 static struct raft_window window;
 
-/* Returns the bytes that it takes of the packet. */
+/* Returns the number of bytes consumed from the packet. */
 static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 			     size_t len, u64 now)
 {
@@ -135,7 +135,7 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 
 	if (raft_frag_parse(gram, len, &f))
 		return f.size;
-	/* The data of a sealed one is taken as it is: as if whoever sent it had the key. */
+	/* Sealed datagrams are not decrypted here, which simulates a sender that has the key. */
 	if (f.len + sizeof(struct raft_wire_frag) +
 	    (f.frag_size == RAFT_FRAG_SEALED ? RAFT_SEAL_BYTES : 0) != f.size || !f.len)
 		abort();
@@ -145,7 +145,7 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 	} else {
 		res = raft_frag_add(peer, &f, now, &msg);
 		if (res == RAFT_FRAG_WANT) {
-			/* Of just that size, as the module lends it. */
+			/* Lend an exact-size buffer, as the module does. */
 			mem = malloc(f.total);
 			free(raft_frag_lend(peer, &f, now, mem, mem));
 			res = raft_frag_add(peer, &f, now, &msg);
@@ -163,11 +163,11 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 	return f.size;
 }
 
-/* As the module does it, with an end to how many there are. */
+/* Split a packet into datagrams as the module does, and check that their number is bounded. */
 static void check_packet(struct raft_frag_peer *peer, const u8 *packet,
 			 size_t len, u64 now)
 {
-	/* An allocation of just that size: ASan sees each byte beyond. */
+	/* Use an exact-size allocation, so that ASan catches any overrun. */
 	u8 *copy = malloc(len ? len : 1);
 	size_t size, at = 0, n = 0;
 
@@ -181,7 +181,7 @@ static void check_packet(struct raft_frag_peer *peer, const u8 *packet,
 	free(copy);
 }
 
-/* Lengths are bytes of the input, so the fuzzer finds its way. */
+/* Split the input into packets.  Two bytes before each packet give its length and a time step. */
 static void check_datagrams(const uint8_t *data, size_t size)
 {
 	static struct raft_frag_peer peer;
@@ -225,7 +225,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!size)
 		return 0;
 	size--;
-	/* An allocation of just that size: ASan sees each byte beyond. */
+	/* Use an exact-size allocation, so that ASan catches any overrun. */
 	copy = malloc(size ? size : 1);
 	if (!copy)
 		return 0;
