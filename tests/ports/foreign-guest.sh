@@ -13,7 +13,7 @@ set -eu -o pipefail
 boot=$2 expected=$3 TMP=/run/disk
 
 on() { on_machine "$1" "exec raftctl ${*:2}"; }
-# call I PATH JSON. Any word of four letters is base64.
+# call I PATH JSON: send a request to node I's raft-etcd. Any four-letter word is valid base64.
 call() { ns "$1" curl -fs -m 60 "http://127.0.0.1:2379/v3/$2" -d "$3"; }
 answers() { call "${@:2}" | grep -F "$1" >/dev/null; }
 daemon() { ns "$1" "$RAFT_TOOLS/raft-etcd" 2>"/run/etcd.$1" & }

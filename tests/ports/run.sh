@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh [PART...] - the product with the compilers, C libraries and Python of other distributions.
-# TAP on stdout. A part is one of the functions with_PART.
+# run.sh [PART...] - builds and tests with the compilers, C libraries and Python of other
+# distributions. TAP on stdout. Each PART names a function with_PART.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/../tools/lib.sh"
@@ -22,7 +22,7 @@ from_conda() {
 	return 1
 }
 
-# borrow NAME: Debian's libraries, without its libc, in $out/NAME/include and $out/NAME/lib.
+# borrow NAME: link Debian's libraries, except libc, into $out/NAME/include and $out/NAME/lib.
 borrow() {
 	mkdir -p "$out/$1"/{include/openssl,lib}
 	ln -sf /usr/include/{sodium,sodium.h,nghttp2,http_parser.h} "$out/$1/include"
@@ -30,7 +30,7 @@ borrow() {
 	ln -sf "/usr/lib/$multiarch"/lib{sodium,nghttp2,http_parser,ssl,crypto}.so* "$out/$1/lib"
 }
 
-# builds NAME COMPILER: installs the programs in $tmp/NAME. -B, because only a compiled file can warn.
+# builds NAME COMPILER: install the programs in $tmp/NAME. -B rebuilds all, to show every warning.
 builds() {
 	run make -skB tools-install etcd-install "B=$out/$1" "CC=ccache $2" HOSTFLAGS_EXTRA=-Werror \
 		"DESTDIR=$tmp/$1"

@@ -47,7 +47,7 @@ run eventually kv put '{"key": "aw==", "value": "dg=="}'
 kv range '{"key": "aw=="}' | grep -q '"value":"dg=="'
 tap_result $? "raft-etcd stores a key" etcd.log
 
-# counts NAME COMMAND...: the counter continues where the last one stopped.
+# counts NAME COMMAND...: run a counter state machine, which must continue from the previous total.
 sum=0
 counts() {
 	"${@:2}" total &
