@@ -15,7 +15,7 @@
 #include "tap.h"
 #include "text.h"
 
-#define SIZE	1056	/* of each golden file */
+#define SIZE	1056	/* size of each golden file */
 
 static const struct backup_info golden_info = {
 	.name = "demo", .flags = BACKUP_STATE_MACHINE, .group_id = 0x1122334455667788,

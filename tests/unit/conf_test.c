@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * conf_test.c - raft.conf(5): what a good file means, and each complaint about
- * a bad one, word for word.
+ * conf_test.c - tests the raft.conf(5) parser: the values from valid files, and the exact error
+ * messages for invalid ones.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -377,7 +377,7 @@ static bool writes(const struct raft_conf *conf, uint32_t mask,
 	return same;
 }
 
-/* Whoever writes 0, or root, does not mean anybody. */
+/* A StateGroup of 0 or root must mean root's group, although a gid of 0 in the ABI means "any". */
 static void gid_test(void)
 {
 	static const struct {
@@ -476,7 +476,7 @@ static void set_test(void)
 	   "set: against the election timeout in force");
 }
 
-/* What only shows when a group is to be started here. */
+/* Some errors appear only when the group is started on this machine. */
 static void start_test(void)
 {
 	static const char text[] = G "Node = 1\n[Peer]\nId = 1\n"
@@ -502,7 +502,7 @@ static void start_test(void)
 	free(text_out);
 }
 
-/* 127.0.0.1 is an address of every machine, 198.51.100.0/24 is for documents only. */
+/* Every machine has 127.0.0.1, and none has 198.51.100.0/24, which is for documentation. */
 #define NODE_OR	", expected Node = NUMBER here, or --node NUMBER\n"
 #define NONE	"no [Peer] has an address of this machine: correct its Address"
 #define MOVED	".  For a node that has moved, use raftctl renumber\n"
@@ -557,7 +557,7 @@ static void listen_test(void)
 	free(complaints);
 }
 
-/* As editors of Windows save it. */
+/* Encodings that Windows editors produce. */
 static void encoding_test(void)
 {
 	static const char marked[] = "\xef\xbb\xbf" G "Node = 1\r\n" P1;
@@ -579,7 +579,7 @@ static void encoding_test(void)
 	}
 }
 
-/* A long file that is something else is not read to its end. */
+/* The parser gives up on a long file that is not a configuration at all. */
 static void other_test(void)
 {
 	static char text[RAFT_CONF_BYTES_MAX];
@@ -698,7 +698,7 @@ int main(void)
 {
 	size_t i;
 
-	/* "lo" and index 1 are in every namespace. */
+	/* The golden file relies on "lo" and interface index 1, which exist in every namespace. */
 	golden_test();
 	defaults_test();
 	blank_test();

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * disk_sweep_test.c - every position of a small log damaged, and what recovery says.
+ * disk_sweep_test.c - corrupts every position of a small log, and classifies recovery's result.
  *
- * Single bits, sectors that are zero or of another place, blocks that the device
- * cannot read; also in both copies of what has two.  TAP, and in its comments a
- * table of the outcomes.  SWEEP=8 flips all eight bits of each byte, not one.
+ * The faults are flipped bits (also in both copies of a duplicated structure), zeroed or misplaced
+ * sectors, and unreadable blocks.  Prints TAP, with a table of the outcomes in comments.  SWEEP=8
+ * flips each of the eight bits of a byte instead of just one.
  *
- * What must never happen is an outcome of its own, and fails: a log that is taken
- * for whole and lacks what was promised, or says something else; a term or vote
- * that goes back; a node that counts as having less than it promised.  The one
- * exception that a log has is the last write before a crash (disk_recover.c), unless a
- * hard state has noted it meanwhile: it is called torn.
+ * The test fails on the outcome WRONG: a log passes as intact but has lost or changed promised
+ * entries, the term or vote goes back, or the node would vote as if it had fewer entries than it
+ * promised.  Only the last write before a crash may be dropped as torn (disk_recover.c), unless a
+ * hard state has since recorded it as durable.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,12 +17,12 @@
 #include "tests/disk_cases.h"
 
 enum outcome {
-	NOTHING,	/* whole, as if nothing were damaged */
-	TWIN,		/* whole, by the other copy */
+	NOTHING,	/* intact; the damage had no effect */
+	TWIN,		/* intact, repaired from the other copy */
 	TORN,		/* the last write before a crash is dropped */
-	FETCHED,	/* the rest is fetched, as far as the log is known to go */
-	LET_IN,		/* what was promised is not known: a leader must let it in */
-	REFUSED,	/* does not start */
+	FETCHED,	/* the missing entries are known, and will be fetched */
+	LET_IN,		/* the loss is unknown, so a leader must readmit the node */
+	REFUSED,	/* the node does not start */
 	WRONG,
 	OUTCOMES
 };
@@ -64,7 +63,7 @@ static void expect(struct disk_env *e, bool ok, const char *what, int line)
 	exit(1);
 }
 
-/* Two logs: one with what a truncation left, and a ring that went round. */
+/* Build a log with leftovers from a truncation.  With @ring, it has also wrapped around. */
 static void make(bool ring)
 {
 	u64 last_write;
@@ -230,7 +229,7 @@ static void sweep_sectors(void)
 		memcpy(env.p + pos, save, 512);
 	}
 	for (pos = 0; pos < env.sb.data_end; pos += RAFT_DISK_BLOCK_MAX) {
-		/* A block of zeros cannot be told from one at 0: not tried. */
+		/* Skip block 0, because env.start == 0 means that no block is unreadable. */
 		env.start = pos;
 		if (pos)
 			try(UNREAD, pos);

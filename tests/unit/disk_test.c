@@ -28,7 +28,7 @@ static void done(struct disk_env *env)
 	printf("ok %d - %s\n", ++n_tests, (char *)env->ctx);
 }
 
-/* Bytes that mean nothing: what lies behind the copies and the records. */
+/* Is @pos padding or free space, outside all header copies and live records? */
 static bool unused(struct disk_env *env, u64 pos)
 {
 	u64 i, start;
@@ -55,11 +55,11 @@ static void flip_make(struct disk_env *env, bool ring)
 	img_truncate(env, 19);
 	img_write(env, 1, 4, 100);
 	img_write(env, 2, 4, 40);
-	/* Where the base is, is said by the slot that counts; the other is older. */
+	/* Write the hard state again, so that the older slot also has the current base. */
 	img_next_state(env);
 }
 
-/* Detected, or without meaning; never something else than what was written. */
+/* A flipped bit must be detected, unless it lies in unused space. */
 static void flip_all(struct disk_env *env, bool closed, bool ring)
 {
 	u64 pos, last;
@@ -120,7 +120,7 @@ static void golden_write(struct disk_env *env, FILE *f)
 	hex(f, "ring-record", env->p + img_pos(env, 15), 256);
 }
 
-/* GOLDEN_WRITE=1 writes the file anew: a new version of the format. */
+/* GOLDEN_WRITE=1 regenerates the file.  Use it only for a new version of the format. */
 static void golden(struct disk_env *env)
 {
 	char *text = NULL, *want;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_golden_test.c - datagrams of messages that need more than one, and a packet of
- * several, are those of tests/golden/frag.hex, and KUnit's.  TAP.
+ * frag_golden_test.c - checks fragmented messages, and a packet of several datagrams, against
+ * tests/golden/frag.hex and KUnit's checksum.  TAP.
  *
- * "frag_golden_test --golden" prints that file anew; a difference in it is a change of
- * the wire format and needs a new version.
+ * "frag_golden_test --golden" prints the current contents for that file.  Any difference is a
+ * change of the wire format, and needs a new version.
  */
 #include <string.h>
 
@@ -14,7 +14,7 @@
 
 #define GOLDEN	"tests/golden/frag.hex"
 
-/* Printed, or compared with the next line of @file. */
+/* Each datagram is compared with the next line of @file, or printed if @file is NULL. */
 struct golden {
 	FILE *file;
 	u32 crc;

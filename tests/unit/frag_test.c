@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_test.c - messages of many datagrams: kmod/format/frag.c and kmod/transport.  TAP.
+ * frag_test.c - tests fragmentation and reassembly: kmod/format/frag.c and kmod/transport.  TAP.
  *
- * Two ends, each with its struct raft_frag_peer, and a network between them that
- * loses, copies, reorders and forges.
+ * A sender and a receiver, each with its struct raft_frag_peer, share a mock network that drops,
+ * duplicates, reorders and forges datagrams.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "transport/fragments.h"
 #include "tap.h"
 
-/* Of the longest message. */
+/* Number of fragments in the longest message. */
 #define FRAG_PARTS \
 	((RAFT_MAX_MSG_BYTES + RAFT_FRAG_DATA - 1) / RAFT_FRAG_DATA)
 #define GROUP	0x1122334455667788ULL
@@ -19,31 +19,31 @@
 #define SELF	2
 #define MS	1000000ULL
 #define WINDOW	(64 * RAFT_DATAGRAM_MAX)
-#define WIRE	4096		/* datagrams on the way */
+#define WIRE	4096		/* maximum datagrams in flight */
 
-/* A datagram on its way. */
+/* A datagram in flight. */
 struct gram {
 	u32 len;
 	u8 b[RAFT_DATAGRAM_MAX];
 };
 
-/* One direction; what is in it leaves in any order within @reorder. */
+/* The datagrams in flight in one direction. */
 struct wire {
 	struct gram *g[WIRE];
 	u32 n;
 };
 
-/* In thousandths. */
+/* Network faults.  The rates are per thousand datagrams. */
 struct weather {
 	u32 loss;
 	u32 dup;
 	u32 forge;
-	u32 reorder;		/* places */
+	u32 reorder;		/* how many others a datagram may overtake */
 };
 
 static struct raft_frag_mem near_mem, far_mem;
 static struct raft_frag_peer near_end, far_end;	/* receiver, sender */
-static struct raft_window cwnd;			/* of the sender */
+static struct raft_window cwnd;			/* the sender's congestion window */
 static struct wire there, back;
 static u8 buf[RAFT_MAX_MSG_BYTES];
 static u32 rng, n_sent, n_back, n_short, most;
@@ -151,7 +151,7 @@ static u32 cut(u8 *gram, const struct raft_frag_burst *b, u32 i, bool poll)
 	return (u32)sizeof(part.h) + part.len[0] + part.len[1];
 }
 
-/* A short message leaves; its bytes are those of @buf. */
+/* Register a short message as sent, so that it can be retransmitted from @buf. */
 static void keep(u64 seq, u32 total)
 {
 	const struct raft_msg m = { .type = RAFT_MSG_APPEND, .seq = seq, };
@@ -160,7 +160,7 @@ static void keep(u64 seq, u32 total)
 	raft_frag_keep(&far_end, &cwnd, &m, total, now, &b);
 }
 
-/* As the module does it. */
+/* Send the fragments of a burst as the module does, with a poll on the last one. */
 static void send_burst(const struct weather *at, const struct raft_frag_burst *b)
 {
 	u32 i, n = raft_frag_count(b->total, RAFT_FRAG_DATA), last = n, k;
@@ -199,7 +199,7 @@ static void go_on(const struct weather *at)
 	}
 }
 
-/* Somebody who sees what is on the way changes a number in it. */
+/* Act as an on-path attacker: change a header field, and fix the checksum. */
 static void forge(struct gram *g)
 {
 	struct raft_wire_frag h;
@@ -228,7 +228,7 @@ static void forge(struct gram *g)
 	memcpy(g->b, &h, sizeof(h));
 }
 
-/* One datagram reaches the receiver; true if a message is complete. */
+/* Deliver one datagram to the receiver.  Returns true if it completes a long message. */
 static bool receive(const struct weather *at, const struct gram *g,
 		    void **whole, u32 *total)
 {
@@ -278,7 +278,7 @@ static void answer(const struct weather *at, const struct gram *g)
 	go_on(at);
 }
 
-/* Until a message is complete or @until; heartbeats come each 50 ms. */
+/* Run the network until a long message is complete or @until, with a heartbeat every 50 ms. */
 static bool run(const struct weather *at, u64 until, void **whole, u32 *total)
 {
 	struct gram *g;
@@ -307,7 +307,7 @@ static bool run(const struct weather *at, u64 until, void **whole, u32 *total)
 	return false;
 }
 
-/* In at most @max messages, each begun when the last one failed, as the core does. */
+/* Transfer 1 MiB.  Like the core, retry with a new message on failure, up to @max attempts. */
 static bool transfer(const struct weather *at, u32 seed, u64 limit, u32 max)
 {
 	struct raft_frag_long l;
@@ -410,7 +410,7 @@ static void test_long_queue(void)
 	end();
 }
 
-/* Nobody answers. */
+/* The sender abandons long messages, for example if the receiver never replies. */
 static void test_long_given_up(void)
 {
 	static const struct weather deaf = { .loss = 1000 };
@@ -430,7 +430,7 @@ static void test_long_given_up(void)
 	   "who does not answer is not flooded, and given up");
 	end();
 
-	/* The core tries again just then. */
+	/* The core retries just as the first attempt expires. */
 	begin(1);
 	l = long_of(1, 70000);
 	raft_frag_push(&far_end, &l);
@@ -445,7 +445,7 @@ static void test_long_given_up(void)
 	   "and makes place for the next try");
 	end();
 
-	/* Three of an old term, one of the next. */
+	/* Queue three messages from an old term, and one from the next term. */
 	begin(1);
 	for (total = 1; total <= 4; total++) {
 		l = long_of(total, 70000);
@@ -458,7 +458,7 @@ static void test_long_given_up(void)
 	ok(total == 3 && b.id == 4, "nobody waits for those of an older term");
 	end();
 
-	/* A forger lets all be sent again and again. */
+	/* Forged ASKs keep requesting retransmission of the whole message. */
 	begin(1);
 	l = long_of(1, sizeof(buf));
 	raft_frag_push(&far_end, &l);
@@ -469,7 +469,7 @@ static void test_long_given_up(void)
 			.round = b.round, .len = 0, .data = buf,
 		};
 
-		/* The first parts are missing each time. */
+		/* The first fragments are missing each time. */
 		total += (u32)__builtin_popcountll(b.want[0]);
 		raft_frag_asked(&far_end, &cwnd, &f, now, &b);
 	}
@@ -513,7 +513,7 @@ static void lend(void)
 	free(raft_frag_lend(&near_end, &f, now, mem, mem));
 }
 
-/* What the receiver does with one long message while it knows of another. */
+/* The receiver has one slot for long messages, so a second message competes with the first. */
 static void test_long_slot(void)
 {
 	struct raft_frag f;
@@ -559,7 +559,7 @@ static void test_short_round_trip(void)
 	for (i = 0; i < ARRAY_SIZE(sizes); i++) {
 		begin(1);
 		n = cut_all(3, sizes[i]);
-		/* Backwards, and each but the last twice. */
+		/* Deliver the fragments in reverse order, each twice except for fragment 0. */
 		for (k = n; k-- > 1;) {
 			early |= add(k, &msg) != RAFT_FRAG_MORE;
 			early |= add(k, &msg) != RAFT_FRAG_COPY;
@@ -639,7 +639,7 @@ static void test_damage(void)
 	   "a datagram of another version is refused as such");
 }
 
-/* A datagram of a message of @len bytes, behind the others. */
+/* Append a datagram with a message of @len bytes to a packet. */
 static bool pack(struct raft_frag_packet *to, u32 len)
 {
 	struct raft_frag_msg m = {
@@ -654,10 +654,12 @@ static bool pack(struct raft_frag_packet *to, u32 len)
 	return raft_frag_pack(to, &part);
 }
 
-/* Bit n: the datagram with the number n + 1 is taken; @bad: how many are refused. */
+/*
+ * Parse a packet.  Bit n of the result means that id n + 1 was accepted.  @bad counts rejections.
+ */
 static u32 walk(const u8 *packet, u32 len, u32 *bad)
 {
-	/* An allocation of just that size: ASan sees each byte beyond. */
+	/* Use an exact-size allocation, so that ASan catches any overrun. */
 	u8 *copy = malloc(len ? len : 1);
 	struct raft_frag f;
 	u32 at = 0, got = 0;
@@ -672,11 +674,11 @@ static u32 walk(const u8 *packet, u32 len, u32 *bad)
 		at += f.size;
 	} while (at < len && f.size);
 	free(copy);
-	/* It ends where the packet does. */
+	/* Parsing must stop exactly at the end of the packet. */
 	return at == len ? got : U32_MAX;
 }
 
-/* Changes a header and makes its sum good. */
+/* Change a header, and fix its checksum. */
 static void reseal(u8 *gram, void (*change)(struct raft_wire_frag *h))
 {
 	struct raft_wire_frag h;
@@ -729,7 +731,7 @@ static void test_packet(void)
 	   "a packet of zeroes is refused once");
 }
 
-/* The second of three is not what it should be. */
+/* Corrupt the second of three datagrams in a packet. */
 static void test_packet_damage(void)
 {
 	static struct raft_frag_packet p;
@@ -765,7 +767,7 @@ static void test_packet_damage(void)
 	ok(walk(p.buf, p.len, &bad) == 1 && bad == 1, "another version");
 }
 
-/* A heartbeat comes, and is noticed to be late enough. */
+/* Deliver a heartbeat once missing fragments are overdue.  Returns the length of the ASK, or 0. */
 static u32 overdue(struct raft_wire_ask *ask)
 {
 	struct raft_frag f = {
@@ -777,7 +779,7 @@ static u32 overdue(struct raft_wire_ask *ask)
 	return raft_frag_ask(&near_end, &f, now, 2000, ask);
 }
 
-/* Every second datagram is lost, of the parts and of what is sent again. */
+/* Every second fragment is lost, including retransmissions. */
 static void test_short_ask(void)
 {
 	enum raft_frag_result res = RAFT_FRAG_MORE;
@@ -822,8 +824,8 @@ static void test_short_ask(void)
 }
 
 /*
- * As many short messages at once, without a word from the core; heartbeats come each
- * 50 ms.  True if all of them come.
+ * Send @n short messages at once, with no retries by the core and a heartbeat every 50 ms.  Returns
+ * true if all arrive.
  */
 static bool window(const struct weather *at, u32 seed, u32 n)
 {
@@ -867,10 +869,10 @@ static bool window(const struct weather *at, u32 seed, u32 n)
 	return n_short == n;
 }
 
-/* The AppendEntries that a leader has on the way. */
+/* A leader has many AppendEntries messages in flight. */
 static void test_window(void)
 {
-	/* A datagram takes 10 us: 3 ms. */
+	/* At 10 us per datagram, this reorders over 3 ms. */
 	static const struct weather late = { .reorder = 300 };
 	static const struct weather rain = { .loss = 10 };
 	u32 i, all = 64 * raft_frag_count(16000, RAFT_FRAG_DATA);
@@ -886,7 +888,7 @@ static void test_window(void)
 	ok(good, "and if one in a hundred is lost, for a fifth more of them at most");
 }
 
-/* A burst waits in the queue of a slow line, while heartbeats of the peer arrive. */
+/* A burst waits in the queue of a slow link, while heartbeats of the peer arrive. */
 static void test_polls_back_off(void)
 {
 	struct raft_frag_long l;
@@ -902,7 +904,7 @@ static void test_polls_back_off(void)
 	end();
 }
 
-/* A queue on the way takes eight datagrams of each burst, and drops the others. */
+/* A bottleneck queue accepts eight datagrams of each burst, and drops the rest. */
 static void test_short_queue(void)
 {
 	u64 got[RAFT_FRAG_WORDS] = { };
@@ -936,7 +938,7 @@ static void test_short_queue(void)
 	end();
 }
 
-/* An ASK of an earlier round lists fewer fragments, which must not be sent again. */
+/* A stale ASK acknowledges fewer fragments.  That must not cause retransmissions. */
 static void test_late_ask(void)
 {
 	__le64 got = cpu_to_le64(0xffffffff);
@@ -977,7 +979,7 @@ static void test_repeated_ask(void)
 	end();
 }
 
-/* When the memory of a peer may go to another one. */
+/* raft_frag_rests() tells when a peer is idle, so that its memory can be reused for another. */
 static void test_rests(void)
 {
 	struct raft_frag_long l;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * key_test.c - ids of keys, and the file that has them: as people save it, and each complaint
- * about a bad one, word for word.
+ * key_test.c - tests key ids and the key file parser: the variants that editors produce, and the
+ * exact error messages for invalid files.
  */
 #include <errno.h>
 #include <string.h>
@@ -26,7 +26,7 @@ static const struct {
 	size_t len;
 	const char *complaints;
 	uint32_t n;
-	uint32_t first;		/* its id */
+	uint32_t first;		/* id of the first key */
 } files[] = {
 #define FILE_TEST(name, text, complaints, ...) \
 	{ name, text, sizeof(text) - 1, complaints, __VA_ARGS__ }
@@ -100,7 +100,7 @@ static void files_test(void)
 	ok(!ring.n && !ring.key[0].key[0], "keys are wiped");
 }
 
-/* What the kernel is given. */
+/* Check the key structures that are passed to the kernel. */
 static void kernel_test(void)
 {
 	static const char text[] = "none\n" K1 "\n";

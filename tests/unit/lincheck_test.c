@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lincheck_test.c - the judge judged: histories whose verdict is known, histories
- * of a simulated object, and small random ones that are tried in every order.
+ * lincheck_test.c - tests the linearizability checker on histories with known verdicts, on
+ * histories of a simulated object, and against brute force on small random histories.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "../lincheck/lincheck.h"
 #include "tap.h"
 
-#define SMALL		8		/* operations that every order is tried of */
+#define SMALL		8		/* maximum operations for brute force */
 #define CASES		40000
 #define BIG		100000
 #define CLIENTS		16
@@ -19,7 +19,7 @@ struct text_case {
 	const char *name;
 	enum lin_verdict verdict;
 	const char *text;
-	const char *says;		/* part of what is printed, or NULL */
+	const char *says;		/* expected substring of the output, or NULL */
 };
 
 #define R "model register\n"
@@ -221,7 +221,7 @@ static void text_test(const char *what, const struct text_case *c, size_t n)
 	size_t len;
 
 	for (; n--; c++) {
-		/* fmemopen() of nothing fails. */
+		/* Use a temporary file, because fmemopen() fails on empty input. */
 		in = tmpfile();
 		fputs(c->text, in);
 		rewind(in);
@@ -251,15 +251,15 @@ static uint64_t rnd(uint64_t below)
 
 /*
  * struct sim - a correct object and its clients
- * @model: what it is
+ * @model: type of the object
  * @unique: no value is written twice
- * @cas: percentage of operations
- * @reads: percentage of operations
- * @clients: how many
- * @unknown: operations in a thousand that are given up
- * @hash: of a thousand reads of the list, those that tell its hash only
- * @index: appends tell their place in an imagined log
- * @values: how many different ones, if not unique
+ * @cas: percentage of operations that are cas
+ * @reads: percentage of operations that are reads
+ * @clients: number of clients
+ * @unknown: operations per thousand that the client abandons
+ * @hash: list reads per thousand that report only the hash
+ * @index: appends report a mock log index
+ * @values: number of distinct values, unless @unique
  */
 struct sim {
 	enum lin_model model;
@@ -271,7 +271,7 @@ struct sim {
 	unsigned int hash;
 	bool index;
 	unsigned int values;
-	/* The state. */
+	/* The object's state. */
 	uint64_t value;
 	uint64_t *list;
 	uint64_t *hashes;
@@ -279,7 +279,7 @@ struct sim {
 	uint64_t serial;
 };
 
-/* A call that has not returned, or was given up and may still take effect. */
+/* A call that has not returned, or was abandoned and may still take effect. */
 struct call {
 	struct lin_op *op;
 	bool effected;
@@ -337,7 +337,7 @@ static void sim_effect(struct sim *s, struct lin_op *op)
 	}
 }
 
-/* Move one call on: to its effect, to its return, or to nowhere. */
+/* Advance a call by one step: it takes effect, then returns.  An abandoned call never returns. */
 static void sim_step(struct sim *s, struct call *c, uint64_t now)
 {
 	if (!c->effected) {
@@ -357,7 +357,7 @@ static void sim_step(struct sim *s, struct call *c, uint64_t now)
 	}
 }
 
-/* A history of @n operations; the lists that it tells are those of @s. */
+/* Generate a history of @n operations.  Its list reads point into @s->list. */
 static void sim_run(struct sim *s, struct lin_op *ops, unsigned int n)
 {
 	struct call calls[256] = { { NULL } };
@@ -428,7 +428,7 @@ static enum lin_verdict judge(enum lin_model model, const struct lin_op *ops,
 	return verdict;
 }
 
-/* All orders of at most SMALL operations, by the definition. */
+/* The reference checker, which tries every order of at most SMALL operations. */
 struct brute {
 	enum lin_model model;
 	const struct lin_op *ops;
@@ -456,7 +456,7 @@ static bool brute_read(const struct brute *b, const struct lin_op *op)
 	return op->elements || op->hash == hash;
 }
 
-/* Do the operation, false if it would not have given its answer. */
+/* Apply an operation.  Returns false if its recorded result does not match the state. */
 static bool brute_do(struct brute *b, const struct lin_op *op)
 {
 	bool known = op->outcome != LIN_UNKNOWN, fits;
@@ -526,7 +526,7 @@ static void mutate_read(struct lin_op *op, const struct lin_op *other,
 		op->value = other->kind == LIN_READ ? other->value : rnd(n + 1);
 		return;
 	}
-	/* A list of its own: elements replaced, doubled, swapped, cut. */
+	/* Give the read its own list, with a random length and some elements replaced. */
 	memset(*own, 0, sizeof(*own));
 	op->count = rnd(n + 1);
 	for (i = 0; i < op->count; i++) {
@@ -537,7 +537,7 @@ static void mutate_read(struct lin_op *op, const struct lin_op *other,
 	op->elements = rnd(2) ? *own : NULL;
 }
 
-/* Something is no longer as it was. */
+/* Make one random change to a history. */
 static void mutate(struct lin_op *ops, unsigned int n,
 		   uint64_t (*own)[SMALL + 1], enum lin_model model)
 {
@@ -545,7 +545,7 @@ static void mutate(struct lin_op *ops, unsigned int n,
 	bool both = op->kind == other->kind && op->outcome == other->outcome;
 
 	switch (rnd(8)) {
-	case 0:		/* results swapped, or rather: clients and times */
+	case 0:		/* swap the timestamps of two operations */
 		if (!both)
 			break;
 		copy = *op;
@@ -595,7 +595,7 @@ static void show(enum lin_model model, const struct lin_op *ops, unsigned int n)
 	}
 }
 
-/* Printed and read again it must be judged alike. */
+/* Print a history, parse it again, and return the verdict, which must not change. */
 static enum lin_verdict reread(enum lin_model model, const struct lin_op *ops,
 			       unsigned int n)
 {
@@ -630,8 +630,7 @@ static void small_sim(struct sim *s, enum lin_model model)
 }
 
 /*
- * One small history: as it came it must be good, and with a few mutations the
- * verdict must be that of all orders.
+ * A small generated history must pass.  After a few mutations, the verdict must match brute force.
  */
 static bool small_case(enum lin_model model, unsigned int found[2])
 {
@@ -697,7 +696,7 @@ static const struct {
 	    .unknown = 0, .hash = 1000, .index = true } },
 };
 
-/* A read in the second half gets what was there a little earlier. */
+/* Make a read in the last quarter stale, by giving it the result of an earlier read. */
 static void make_stale(struct lin_op *ops, unsigned int n)
 {
 	unsigned int i = n - n / 4, j;
@@ -737,7 +736,7 @@ static void big_case(const char *name, struct sim s)
 	free(ops);
 }
 
-/* Many writers at once whose order nobody tells: more than can be tried. */
+/* Many concurrent appends whose order no read reveals exhaust the step limit. */
 static void limit_test(void)
 {
 	struct lin_op ops[42];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mutant.c - the mutant that a unit test is run with: $RAFT_MUTANT.
+ * mutant.c - activates the mutant that $RAFT_MUTANT names in a unit test.
  */
 #include <stdlib.h>
 

@@ -1,21 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# mutants.sh [NAME...] - mutants in what the simulator does without: formats,
-# recovery, fragments. Each must make its unit test fail. TAP on stdout.
+# mutants.sh [NAME...] - runs the mutants in code that the simulator does not use: formats, recovery
+# and fragmentation. Each must make its unit test fail. TAP on stdout.
 set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 make -s unit-mutants
 
-# name, test, in words
+# Prints a line for each mutant: name, test, description.
 mutants() { tests/mutants/mutants.py list unit; }
 
 n=0
 while read -r name test what; do
 	[ $# = 0 ] || [[ " $* " == *" $name "* ]] || continue
 	n=$((n + 1))
-	# By what it expects: neither a crash nor a machine that is too slow says anything.
+	# Only a failed assertion counts. A crash or a timeout on a slow machine proves nothing.
 	RAFT_MUTANT=$name timeout 300 "build/unit-mutants/${test}_test" >build/unit-mutants/out 2>&1 </dev/null || :
 	if found=$(grep -m 1 '^not ok' build/unit-mutants/out); then
 		tap_pass "$name found by ${test}_test: ${found:0:100}"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * recover_test.c - a new group from the log of one survivor: what comes along,
- * what is refused, and that the old log is never touched.
+ * recover_test.c - tests raftctl recover, which creates a new group from one survivor's log: what
+ * it copies, which logs it refuses, and that it never changes the old log.
  *
- * The logs are raftmklog's; raftctl recover is run as it is.
+ * raftmklog creates the logs, and the test runs the real raftctl binary.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -28,7 +28,7 @@
 static char bin[512], dir[] = "/tmp/recover_test.XXXXXX";
 static char from[64], to[64], conf[64];
 
-/* Exit code of a shell command. */
+/* Run a shell command, and return its exit code. */
 __attribute__((format(printf, 1, 2)))
 static int run(const char *fmt, ...)
 {
@@ -54,7 +54,7 @@ static void make(const char *options)
 	}
 }
 
-/* The commands of a log in one number. */
+/* Summary of a log: a hash of its commands, its last record and its configuration. */
 struct sum {
 	int fd;
 	u64 until;
@@ -152,14 +152,14 @@ static void copy_test(const char *options, u64 last, u64 term, const char *name)
 	ok(!run("%s/raftdump --check %s >/dev/null", bin, to), "raftdump");
 }
 
-/* Change a byte of record @index, @at bytes behind its start. */
+/* Corrupt the byte at offset @at of record @index. */
 static void damage_at(u64 index, u32 at)
 {
 	struct raft_disk_scan scan;
 	struct sum s;
 	int fd;
 
-	/* One command in each block, from the first on. */
+	/* These logs have one record per block, starting at the first block. */
 	sum(from, 0, &s, &scan);
 	fd = open(from, O_RDWR);
 	if (pwrite(fd, "x", 1, (off_t)(scan.super.data_start + at +
@@ -168,13 +168,13 @@ static void damage_at(u64 index, u32 at)
 	close(fd);
 }
 
-/* Of its command. */
+/* Corrupt the command of record @index. */
 static void damage(u64 index)
 {
 	damage_at(index, 128);
 }
 
-/* As after a crash: no hard state says that the last record is durable. */
+/* Simulate a crash: rewrite both hard states so that the last record is not marked durable. */
 static void crash(u64 last)
 {
 	struct raft_disk_scan scan;
@@ -212,7 +212,7 @@ static void state_write(const struct raft_disk_scan *scan,
 	close(fd);
 }
 
-/* Its group was started once after the damage, as each boot of the machine does. */
+/* The node has started once since its log was damaged, as it would after any reboot. */
 static void boot_test(void)
 {
 	struct raft_disk_state st;
@@ -229,7 +229,7 @@ static void boot_test(void)
 	ok(is_refused("index 4,.*--lost-nothing"), "... and it is no survivor afterwards either");
 	ok(!run("%s/raftdump --check %s | grep -q 'not whole'", bin, from),
 	   "... raftdump tells");
-	/* raftctl up --lost-nothing. */
+	/* Simulate raftctl up --lost-nothing. */
 	st.generation++;
 	st.reach = 0;
 	state_write(&scan, &st);
@@ -237,7 +237,7 @@ static void boot_test(void)
 	   "... unless somebody vouches for it");
 }
 
-/* The last write goes bad while raftctl waits for consent. */
+/* The last record is corrupted while raftctl waits for confirmation. */
 static void second_read_test(void)
 {
 	char command[1024];
@@ -281,7 +281,7 @@ static void refuse_test(void)
 	   "too small");
 }
 
-/* That of a witness, beside the old log: the image is all of it. */
+/* Create a witness's snapshot next to the old log.  It has an image but no state machine data. */
 static void snapshot_make(void)
 {
 	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES + 680] = { 0 };

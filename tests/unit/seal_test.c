@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * seal_test.c - sealed datagrams: what was sealed is opened, what was changed is not, and a
- * copy counts once.  TAP.
+ * seal_test.c - tests sealed (encrypted) datagrams: round trips, tamper detection and replay
+ * protection.  TAP.
  */
 #include <string.h>
 
@@ -32,7 +32,7 @@ static bool is_hex(const u8 *bytes, const char *hex)
 	return !memcmp(bytes, want, from_hex(want, hex));
 }
 
-/* The plain heartbeat of the golden file; returns its bytes. */
+/* Read the unencrypted heartbeat from the golden file.  Returns its length. */
 static u32 read_heartbeat(u8 *gram)
 {
 	FILE *f = fopen("tests/golden/wire.hex", "r");
@@ -116,7 +116,7 @@ static void test_each_length(void)
 	ok(good, "one that is cut off is refused");
 }
 
-/* The header has a sum, so a change that is to get further mends it. */
+/* Fix the header checksum, so that a modified datagram reaches authentication. */
 static void mend_sum(u8 *buf)
 {
 	struct raft_wire_frag h;
@@ -149,7 +149,7 @@ static void test_changed(void)
 
 static struct raft_replay_window seen;
 
-/* Comes as the module takes it; false: refused as a copy. */
+/* Pass a datagram through the replay window as the module does.  Returns false if rejected. */
 static bool come(u32 from, u64 boot, u64 count)
 {
 	static const u8 data[1];
@@ -163,7 +163,7 @@ static bool come(u32 from, u64 boot, u64 count)
 	return true;
 }
 
-/* In any order within the window, each counts once. */
+/* Within the window, each datagram is accepted exactly once, in any order. */
 static void test_order(void)
 {
 	bool good = true;
@@ -192,7 +192,7 @@ static void test_boots(void)
 	ok(come(3, 1, 1) && !come(3, 1, 1), "another node at this place counts anew");
 }
 
-/* 20,000 parts are on their way when a heartbeat overtakes them, and the other way round. */
+/* A heartbeat overtakes 20,000 fragments in flight, and vice versa. */
 static void test_bulk(void)
 {
 	bool good = come(1, 9, 1);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * settings_test.c - what is written about settings is what lib/settings_table.h has.
+ * settings_test.c - checks the documentation of the settings against lib/settings_table.h.
  *
- * Looks for the defaults and the highest values in raft.conf(5), in what raftctl expects,
- * and in the comment of struct raft_ioc_start.  They are read as raftctl reads a file.
+ * Looks for the defaults and upper limits in raft.conf(5), in raftctl's error messages, and in the
+ * comment of struct raft_ioc_start.  Values are parsed with raftctl's own parser.
  */
 #include <stddef.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 
 struct setting {
 	const char *key;
-	const char *field;	/* NULL: on or off */
+	const char *field;	/* NULL for an on/off setting */
 	size_t offset;
 	size_t size;
 	uint64_t initial;
@@ -43,7 +43,7 @@ static void setting_ok(bool good, const struct setting *s, const char *what)
 	ok(good, name);
 }
 
-/* A file as one line, without the marks of mdoc(7) and of comments. */
+/* Read a file into one line, dropping mdoc's .Cm macros and the asterisks of comments. */
 static char *file_read(const char *name)
 {
 	char line[512], *text = NULL;
@@ -81,7 +81,7 @@ static char *part_of(const char *text, const char *begin, const char *end)
 	return to ? strndup(from, to - from) : strdup(from);
 }
 
-/* Whether the word at @text means @value in a file. */
+/* Does the word at @text parse to @value when used for this setting in raft.conf? */
 static bool is_value(const struct setting *s, const char *text, uint64_t value)
 {
 	FILE *err = fopen("/dev/null", "we");
@@ -104,7 +104,7 @@ static bool is_value(const struct setting *s, const char *text, uint64_t value)
 	return got == value;
 }
 
-/* Whether a word behind one of the @before in @text means @value. */
+/* Is any occurrence of @before in @text followed by a word that parses to @value? */
 static bool has_value(const struct setting *s, const char *text, const char *before,
 		      uint64_t value)
 {
@@ -116,7 +116,7 @@ static bool has_value(const struct setting *s, const char *text, const char *bef
 	return false;
 }
 
-/* The number behind "the default of", in bytes if it has a unit. */
+/* The number after "the default of", in bytes if it has a unit. */
 static uint64_t header_default(const char *text)
 {
 	static const char before[] = "the default of ";
@@ -136,7 +136,7 @@ static void setting_test(const struct setting *s, const char *manual, const char
 
 	snprintf(begin, sizeof(begin), ".It Cm %s ", s->key);
 	text = part_of(manual, begin, ".It Cm ");
-	/* The default of a heartbeat is no number. */
+	/* The default heartbeat is a fraction of the election timeout, not a constant. */
 	if (strcmp(s->key, "Heartbeat"))
 		setting_ok(has_value(s, text, "Default: ", s->field ? s->initial : 1), s,
 			   "its default in raft.conf(5)");

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim_history_test.c - what the simulator's clients saw: state machines, and what
- * the judge is told of calls, answers, copies and refusals.
+ * sim_history_test.c - tests the simulator's state machines, and how it reports calls, replies,
+ * duplicates and refusals to the linearizability checker.
  *
- * The nodes here never boot: what they apply and answer is made up.
+ * The nodes never boot.  Each test scripts what they apply and answer.
  */
 #include <stdlib.h>
 
@@ -37,7 +37,7 @@ static struct sim_prop *client(struct sim *s, u32 node, u64 client, u64 serial)
 	return p;
 }
 
-/* What a client does is drawn: until it is what the test needs. */
+/* Clients choose operations at random, so retry until one has the wanted kind and object. */
 static struct sim_prop *want(struct sim *s, u32 node, enum lin_kind kind,
 			     u64 object)
 {
@@ -74,7 +74,7 @@ static void told(struct sim *s, struct sim_prop *p, u64 index)
 	history_told(s, sim_node(s, p->node), p);
 }
 
-/* A read from call to return, answered as of an index. */
+/* Record a complete read that sees the state at @index. */
 static void look(struct sim *s, u32 node, u64 index)
 {
 	struct sim_prop *p = prop_new(s, node);
@@ -84,7 +84,7 @@ static void look(struct sim *s, u32 node, u64 index)
 	history_answered(s, sim_node(s, node), p);
 }
 
-/* The end of a test: is there an order, as there should be? */
+/* End a test: the history must be linearizable if and only if @good. */
 static void judged(struct sim *s, bool good, const char *name)
 {
 	history_judge(s);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim_total_test.c - a long run of the fuzzer fails if it lacks what it should test.
+ * sim_total_test.c - a long fuzzer run must fail if it never exercises an expected feature.
  */
 #include "../../tools/sim/fuzz/fuzz.h"
 #include "tap.h"
 
-/* The totals of a run that had everything but newcomers, which only long lives have. */
+/* Totals of a run with every kind of event except newcomers, which only SIM_LONG has. */
 static struct sim_count run_of(u64 seeds)
 {
 	struct sim_count c;

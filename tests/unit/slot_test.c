@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * slot_test.c - the head of a snapshot's file on the host: the cases of snapshot_head_cases.h
+ * slot_test.c - tests the snapshot file header on the host, with the cases of snapshot_head_cases.h
  * and a golden vector. TAP.
  */
 #include <stdio.h>
@@ -21,7 +21,7 @@ static void expect(struct slot_env *env, bool ok, const char *what, int line)
 	exit(1);
 }
 
-/* Both copies, a line each, as the file has them; "--golden" writes it. */
+/* Format both header copies as in the golden file, one per line.  "--golden" prints this text. */
 static void golden_text(u8 *buf, char *text)
 {
 	struct raft_snapshot_head sample = slot_sample();

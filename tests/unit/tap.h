@@ -14,7 +14,7 @@ static int n_tests, n_failures;
 static inline void ok(bool good, const char *name)
 {
 	printf("%sok %d - %s\n", good ? "" : "not ", ++n_tests, name);
-	/* The test may crash on what it has just found. */
+	/* Flush now, because the test may crash after a failed check. */
 	fflush(stdout);
 	n_failures += !good;
 }

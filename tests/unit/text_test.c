@@ -64,7 +64,7 @@ static void ppm_test(void)
 	   "part: too large");
 }
 
-/* Whether a text as an address survives packing, and what it is packed to. */
+/* Does the address @text pack to @expected, and unpack to the same address? */
 static bool packs(const char *text, const uint8_t *expected, size_t len)
 {
 	struct raft_ioc_member m = { .id = 7, .flags = 1 }, n = m;
@@ -80,7 +80,7 @@ static bool packs(const char *text, const uint8_t *expected, size_t len)
 
 static void pack_test(void)
 {
-	/* The bytes that kmod/lib/address.c makes of it. */
+	/* The packed forms that kmod/lib/address.c produces. */
 	static const uint8_t ip4[RAFT_ADDR_PACKED] = {
 		4, 0, 0x58, 0x1b, 0, 0, 0, 0, 10, 0, 0, 9,
 	};

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wal_crash_test.c - the log's own code beside a model of the core, with a loss of power at
- * any write.
+ * wal_crash_test.c - drives the real WAL code with a model of the core, and cuts the power at
+ * random writes.
  *
  *	wal_crash_test [FIRST [LAST]]
  *
- * Each seed is a disk and the life of one node on it: a leader appends, others overrule it,
- * entries are committed, the log is cut behind a snapshot or replaced by one.  All that may
- * also happen while a write is under way.  After each crash the log must have what it
- * called durable, and must not take anything else for committed.  In each third seed the
- * log has no room most of the time.
+ * Each seed simulates one node and its disk.  Leaders append and truncate entries, entries commit,
+ * and snapshots compact or replace the log.  Any of this may happen while a write is in flight.
+ * After each crash, the log must have every entry that it reported as durable, and must not mark an
+ * uncommitted entry as committed.  With every third seed, the log is mostly full.
  *
- * A failure names seed and step; the same seed fails at the same step again.
+ * A failure prints its seed and step, and is reproducible.
  */
 #include <stdarg.h>
 
@@ -22,18 +21,18 @@
 
 #define SEEDS		60
 #define STEPS		1500
-#define MOST		40000	/* entries that a seed may have */
-#define SPARE		200	/* a step makes fewer */
-#define BATCHES		4096	/* whose reports wait, at most */
-#define COMMANDS	256	/* different ones, 0: none */
+#define MOST		40000	/* maximum entries per seed */
+#define SPARE		200	/* more entries than one step can add */
+#define BATCHES		4096	/* maximum batches with pending reports */
+#define COMMANDS	256	/* distinct commands; number 0 is a no-op */
 
-/* An entry: of its serial number the remainder by COMMANDS is its command. */
+/* A log entry.  Its command is commands[serial % COMMANDS]. */
 struct entry {
 	u64 term;
 	u64 serial;
 };
 
-/* What a node promised with a batch. */
+/* The hard state that a batch persists. */
 struct batch {
 	u64 term;
 	u64 vote;
@@ -46,21 +45,21 @@ struct report {
 };
 
 /**
- * struct node - what the core of the node has in memory
- * @log: its entries, behind @base up to @last
- * @base: the log begins behind it
- * @base_term: its term
- * @last: index
- * @durable: here, as the log reported
- * @commit: what the node knows to be committed
- * @term: current one
- * @vote: in it
- * @seq: last batch that was submitted
- * @done: last one that was reported
- * @batches: by number
- * @told_base: with the last batch
- * @cut_from: truncated by a batch that is not reported,
- * @cut_seq: the last such
+ * struct node - model of the core's in-memory state
+ * @log: the entries after @base, up to @last
+ * @base: index of the last compacted entry
+ * @base_term: term of that entry
+ * @last: index of the last entry
+ * @durable: last index that the WAL reported as durable
+ * @commit: commit index
+ * @term: current term
+ * @vote: vote in @term
+ * @seq: number of the last submitted batch
+ * @done: number of the last batch reported as durable
+ * @batches: hard state of each batch, by number
+ * @told_base: the base in the last submitted batch
+ * @cut_from: lowest index truncated by a batch that is still pending
+ * @cut_seq: number of the last batch with a truncation
  */
 struct node {
 	struct entry log[MOST];
@@ -85,14 +84,14 @@ static struct raft_wal_reader *reader;
 static struct raft_payload *commands[COMMANDS];
 
 static struct node node;
-static struct entry committed[MOST];	/* by the group */
+static struct entry committed[MOST];	/* the group's committed log */
 static u64 n_committed;
-static struct entry found[MOST];	/* on the disk, after a boot */
+static struct entry found[MOST];	/* entries read from disk at boot */
 static struct {
 	u64 index;
 	u64 term;
-} snapshot;				/* durable, in a file of its own */
-static u64 newest_term;			/* in the group */
+} snapshot;				/* always durable; stored outside the log */
+static u64 newest_term;			/* highest term in the group */
 static u64 serials;
 static struct report reports[BATCHES];
 static u64 n_reports, n_handled;
@@ -160,7 +159,7 @@ static u64 term_at(u64 index)
 	return index == node.base ? node.base_term : node.log[index].term;
 }
 
-/* What the log asks the core for. */
+/* Mock of the core's entry lookup, which the WAL calls. */
 const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
 {
 	static struct raft_entry e;
@@ -175,7 +174,7 @@ const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
 	return &e;
 }
 
-/* Most are short, some fill a good part of the ring. */
+/* Most commands are short, but some fill a large part of the ring. */
 static void commands_make(u32 longest)
 {
 	u32 i, n, len;
@@ -209,7 +208,7 @@ static void done(void *ctx, u64 seq, u64 index, u64 term, int error)
 	reports[n_reports++ % BATCHES] = (struct report) { seq, index, term };
 }
 
-/* As handle_persisted() in step.c. */
+/* Process the WAL's completion reports, like handle_persisted() in step.c. */
 static void node_hears(void)
 {
 	struct report r;
@@ -226,7 +225,7 @@ static void node_hears(void)
 	}
 }
 
-/* As make_batch() there. */
+/* Submit a batch to the WAL, like make_batch() in step.c. */
 static void node_submits(u64 cut, u64 first)
 {
 	struct batch *before = &node.batches[node.seq % BATCHES];
@@ -267,7 +266,7 @@ static void node_sees_term(u64 term)
 	newest_term = max(newest_term, term);
 }
 
-/* The first entry here in whose place another one is committed, 0: none. */
+/* Index of the node's first entry that conflicts with the committed log, or 0. */
 static u64 overruled(void)
 {
 	u64 i;
@@ -285,14 +284,14 @@ static struct entry next_entry(void)
 	return entry_new(node.term, full ? below(3) : !below(12));
 }
 
-/* A leader, this node or another one, has it append. */
+/* Append entries, either as the leader or as a follower. */
 static void node_appends(void)
 {
 	u64 known = max(node.commit, n_committed), room = raft_wal_room(wal);
 	u64 cut = overruled(), n = 1 + below(below(3) ? 4 : 60), first, bytes;
 	struct entry e;
 
-	/* A new one overrules what nobody else has. */
+	/* Sometimes a new leader truncates uncommitted entries. */
 	if (!cut && node.last > known && !below(6))
 		cut = known + 1 + below(node.last - known);
 	if (cut) {
@@ -306,7 +305,7 @@ static void node_appends(void)
 	while (n--) {
 		e = next_entry();
 		bytes = raft_wal_cost(wal, length(e));
-		/* No-ops of new leaders come all the same. */
+		/* A new leader's no-op is appended even if there is no room. */
 		if (command(e) && bytes > room) {
 			if (!full || node.last < n_committed)
 				break;
@@ -333,7 +332,7 @@ static void node_commits(void)
 	}
 }
 
-/* The others go on without this node. */
+/* The other nodes commit entries without this node. */
 static void others_commit(void)
 {
 	u64 n = 1 + below(full ? 4 : 40);
@@ -386,7 +385,7 @@ static int read_one(void *ctx, u64 index, const struct raft_entry *e, const u8 *
 
 	(void)ctx;
 	reads++;
-	/* Others may be overruled, or dropped, meanwhile. */
+	/* Skip entries that may have been truncated or compacted during the read. */
 	if (index > min(node.commit, node.durable) || index <= node.base)
 		return 0;
 	expect(same(want, (struct entry) { e->term, e->serial }) && e->len == length(want) &&
@@ -420,7 +419,9 @@ static bool is_full(void)
 	return st.full;
 }
 
-/* Once in so many times, by whether the log is to be full. */
+/*
+ * True once in @usual calls.  Seeds that fill the log use @if_full, or @if_waits once it is full.
+ */
 static bool seldom(u64 usual, u64 if_full, u64 if_waits)
 {
 	return !below(!full ? usual : is_full() ? if_waits : if_full);
@@ -454,7 +455,7 @@ static void owner(void)
 		node_hears();
 }
 
-/* While a write is under way. */
+/* Called while a disk write is in flight, to run concurrent operations. */
 static void meanwhile(void)
 {
 	u64 n = below(4);
@@ -479,7 +480,7 @@ static int found_one(void *ctx, u64 index, const struct raft_entry *e, const u8 
 	return 0;
 }
 
-/* The power may fail in a boot as well. */
+/* Open the log, and retry if the power fails during the boot. */
 static void log_open(struct raft_wal_boot *boot)
 {
 	static const struct raft_wal_ops ops = { .done = done };
@@ -516,7 +517,7 @@ static void log_open(struct raft_wal_boot *boot)
 	torn += boot->torn;
 }
 
-/* Has the snapshot replaced the log, which was not cut before the crash? */
+/* Did a snapshot replace the log, with the crash coming before the log was reset? */
 static bool is_replaced(const struct raft_wal_boot *boot)
 {
 	u64 at = snapshot.index;
@@ -526,7 +527,7 @@ static bool is_replaced(const struct raft_wal_boot *boot)
 	return at && (at > boot->last_index || found[at].term != snapshot.term);
 }
 
-/* Is what was promised before the boot kept? */
+/* Check that the recovered log keeps all promises made before the boot. */
 static void check_promises(const struct raft_wal_boot *boot)
 {
 	const struct batch *promised = &node.batches[node.done % BATCHES];
@@ -552,7 +553,7 @@ static void check_promises(const struct raft_wal_boot *boot)
 	}
 }
 
-/* The node goes on with what is on the disk: boot.c, raft_snapshot_start(). */
+/* Restart the model from the disk, like boot.c and raft_snapshot_start(). */
 static void node_boots(void)
 {
 	struct raft_wal_boot boot;
@@ -609,7 +610,7 @@ static void node_stops(void)
 	expect(waits || node.last == last, "closed with %lu entries, found %lu", last, node.last);
 }
 
-/* --- lives ------------------------------------------------------------------------ */
+/* --- seeds ------------------------------------------------------------------------ */
 
 static void live(void)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wal_read_test.c - a log in use whose disk cannot be read, or gives other bytes.
+ * wal_read_test.c - injects read errors and corruption into a log that is in use.
  *
- * Each fault is tried at each place.  A read may fail, and the log may stop.  But nobody gets
- * an entry that is not the log's, and no entry is gone at the next start.
+ * Each fault is tried at each position.  A read may fail, and the log may stop.  But no reader may
+ * get a wrong entry, and no entry may be missing at the next start.
  */
 #include "mem_disk.h"
 #include "lib/payload.h"
@@ -18,11 +18,11 @@
 static struct mem_disk disk;
 static struct raft_wal *wal;
 static struct raft_wal_boot boot;
-static u64 terms[ENTRIES];	/* of the entries that the log has now */
+static u64 terms[ENTRIES];	/* expected term of each entry */
 static u64 seq, last;
 static int failed;
-static u32 len;			/* of each command */
-static u32 wrong, refused;	/* entries that were handed out, reads that failed */
+static u32 len;			/* length of each command */
+static u32 wrong, refused;	/* counts of wrong entries and of failed reads */
 
 static void done(void *ctx, u64 batch, u64 index, u64 term, int error)
 {
@@ -49,7 +49,7 @@ static void log_restart(void)
 	log_open();
 }
 
-/* The entry to be written; the core's function is not linked. */
+/* Mock of the core's entry lookup.  The test passes the payload in @r. */
 const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
 {
 	static struct raft_entry e;
@@ -69,7 +69,7 @@ static void submit(struct raft_payload *p, struct raft_persist *b)
 		;
 }
 
-/* One write, which overrules what the log has from @first on.  Each byte is the term. */
+/* Replace the log from @first on with @n entries, in one write.  Each payload byte is the term. */
 static void log_write(u64 first, u64 n, u64 term)
 {
 	struct raft_payload *p = raft_payload_alloc(len, GFP_KERNEL);
@@ -100,7 +100,7 @@ static int judge(void *ctx, u64 index, const struct raft_entry *e, const u8 *dat
 	return 0;
 }
 
-/* From @first to the end, or until a read fails. */
+/* Read from @first to the end of the log, or until a read fails. */
 static void log_read(u64 first)
 {
 	struct raft_wal_reader *rd = raft_wal_reader_new();
@@ -150,7 +150,7 @@ static void disk_fails(void)
 	unreadable(0, DISK_BYTES);
 }
 
-/* The ring comes round and overwrites the entries that are being read. */
+/* The ring wraps around and overwrites the entries that are being read. */
 static void ring_turns(void)
 {
 	log_cut(100);
@@ -169,7 +169,7 @@ static void test_read_again(void (*what)(void), const char *name)
 		begin(5000);
 		while (last < 120)
 			log_write(last + 1, 1, 1);
-		/* From now on a reader also looks at the start of the ring. */
+		/* After a compaction, a reader also checks the start of the ring. */
 		log_cut(30);
 		reads_left = n;
 		disk.before_read = count_read;
@@ -198,11 +198,12 @@ static void test_no_memory(void)
 	end();
 }
 
-/* --- overruled records -------------------------------------------------- */
+/* --- truncated records -------------------------------------------------- */
 
 /*
- * Entries 3 and 4 of term 1 stay on the disk, right after entry 2.  Those that overrule them
- * are in the next block.  A later truncation makes the hard state forget that.
+ * Leave the truncated entries 3 and 4 of term 1 on the disk, right after entry 2.  Their
+ * replacements start in the next block.  A second truncation then erases the first from the hard
+ * state.
  */
 static void overrule(bool restart, bool cut)
 {
@@ -218,7 +219,7 @@ static void overrule(bool restart, bool cut)
 		log_restart();
 }
 
-/* Fault @n: a block that cannot be read, or a flipped bit in a header or a command.  On or off. */
+/* Toggle fault @n: an unreadable block, or a flipped bit in a header or a command. */
 static void toggle_fault(int n)
 {
 	u64 block = RING + n / 3 * BLOCK;
@@ -253,7 +254,7 @@ static void truncate_after(void)
 	}
 }
 
-/* Returns how many logs were not whole at the next start. */
+/* Returns how many logs had lost entries at the next start. */
 static u32 try_faults(void (*use)(void), bool restart, bool cut)
 {
 	u32 lost = 0;
@@ -291,7 +292,7 @@ static void read_beside_cut(void)
 	log_read(4);
 }
 
-/* The block that overrules goes bad while the new base is being written. */
+/* The block with the replacement entry becomes unreadable while the new base is being written. */
 static void test_during_cut(void)
 {
 	wrong = 0;
@@ -302,7 +303,7 @@ static void test_during_cut(void)
 	end();
 }
 
-/* Each truncation needs a mark: many more than a log of this size has at first. */
+/* Each truncation needs a position mark.  Use far more than a log of this size starts with. */
 static void test_many_epochs(void)
 {
 	u64 term;
@@ -325,9 +326,12 @@ static void test_many_epochs(void)
 	end();
 }
 
-/* --- a block that a boot has given up ----------------------------------- */
+/* --- a block that was unreadable at boot -------------------------------- */
 
-/* The boot keeps the overruled entries.  The core must not be loaded with the others. */
+/*
+ * Recovery cannot read the replacement entries, so it keeps the truncated ones.  If the block
+ * becomes readable again, a read must fail rather than give the core different entries.
+ */
 static void test_readable_again(bool cut)
 {
 	overrule(true, cut);
@@ -368,7 +372,7 @@ static void test_read_once(u32 bytes, const char *name)
 	log_cut(1);
 	disk.bytes_read = 0;
 	log_read(2);
-	/* The look at the start of the ring costs two more windows, once. */
+	/* Checking the start of the ring costs two extra read-ahead windows, once. */
 	ok(!wrong && !refused && disk.bytes_read <= DISK_BYTES + (256 << 10), name);
 	end();
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wal_test.c - the log's own code on disks and file systems that have their ways.
+ * wal_test.c - tests the real WAL code on mock disks and file systems with various quirks.
  */
 #include "mem_disk.h"
 #include "format/disk.h"
@@ -9,13 +9,13 @@
 #include "wal/raft_wal.h"
 
 #define DISK_BYTES	(1 << 20)
-#define COMMAND		5000	/* bytes: each is in blocks of its own */
+#define COMMAND		5000	/* command size; no two commands share a block */
 
 static struct mem_disk disk;
 static struct raft_wal *wal;
 static struct raft_wal_boot boot;
-static u64 seq, done_seq;	/* batches submitted, reported durable */
-static int failed;		/* the log said so */
+static u64 seq, done_seq;	/* last batch submitted, and last reported durable */
+static int failed;		/* error that the WAL reported */
 
 static void done(void *ctx, u64 last, u64 index, u64 term, int error)
 {
@@ -38,7 +38,7 @@ static int log_open(void)
 	return raft_wal_open(&wal, &disk.file, &params, &ops, NULL, &boot);
 }
 
-/* The entry to be written; the core's function is not linked. */
+/* Mock of the core's entry lookup.  The test passes the payload in @r. */
 const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
 {
 	static struct raft_entry e;
@@ -51,7 +51,7 @@ const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
 	return &e;
 }
 
-/* Each in a write of its own, until the log fails. */
+/* Append the entries with one write each, and stop if the log fails. */
 static void log_write(u64 first, u64 last)
 {
 	struct raft_payload *p = raft_payload_alloc(COMMAND, GFP_KERNEL);
@@ -101,7 +101,7 @@ static void test_pages(void)
 	end();
 }
 
-/* The power fails when all was reported. */
+/* Entries that were reported as durable must survive a power failure. */
 static void check_durable(const char *what)
 {
 	ok(!log_open(), what);
@@ -132,7 +132,7 @@ static void test_sync(void)
 	end();
 }
 
-/* A sync fails, the pages stay in the cache and count as clean. */
+/* After a failed sync, the unwritten pages stay in the page cache and are marked clean. */
 static void check_cache(const char *what)
 {
 	u64 last;
@@ -172,7 +172,7 @@ static void test_cache(void)
 	end();
 }
 
-/* As FUSE does when one of the requests of a write fails. */
+/* A short write, as FUSE returns when one of a write's requests fails. */
 static void test_short(bool direct)
 {
 	begin(4096);
@@ -187,7 +187,7 @@ static void test_short(bool direct)
 	end();
 }
 
-/* A boot that finds one slot of the hard state lost.  Returns its number. */
+/* Erase one slot of the hard state, and boot.  Returns the new incarnation. */
 static u64 boot_without(u64 slot)
 {
 	memset(disk.medium + raft_disk_state_pos(slot), 0, RAFT_DISK_SLOT);
@@ -199,7 +199,7 @@ static u64 boot_without(u64 slot)
 	return boot.incarnation;
 }
 
-/* A leader would take the proposals of the second boot for copies. */
+/* If two boots shared an incarnation, a leader would drop new proposals as duplicates. */
 static void test_weak_slot(u64 slot)
 {
 	u64 first;
@@ -213,7 +213,7 @@ static void test_weak_slot(u64 slot)
 	end();
 }
 
-/* From byte @from on nothing can be read for @ms; the device says @error. */
+/* Make reads from byte @from on fail with @error for @ms. */
 static void unreadable(u64 from, u64 ms, int error)
 {
 	disk.bad_from = from;
@@ -225,7 +225,7 @@ static void unreadable(u64 from, u64 ms, int error)
 static void test_unread(void)
 {
 	u8 *before = malloc(DISK_BYTES);
-	const u64 third = 16384 + 2 * 8192;	/* record */
+	const u64 third = 16384 + 2 * 8192;	/* offset of the third record */
 
 	begin(4096);
 	ok(!log_open(), "a log whose disk cannot be read at times");
@@ -256,10 +256,10 @@ static void test_unread(void)
 	end();
 }
 
-/* The page cache fails for all blocks of the page, which has the superblock, too. */
+/* A bad block makes a cached read fail for its whole page, which also holds the superblock. */
 static void test_unread_in_page(void)
 {
-	const u64 third = 16384 + 2 * 8192;	/* record */
+	const u64 third = 16384 + 2 * 8192;	/* offset of the third record */
 
 	begin(65536);
 	ok(!log_open(), "a log with a bad block where pages have 64 KiB");
@@ -272,7 +272,7 @@ static void test_unread_in_page(void)
 	end();
 }
 
-/* A snapshot makes room, and the log is closed before its thread has seen that. */
+/* Compaction frees room in a full log, which is closed before the WAL thread has run. */
 static void test_full(void)
 {
 	struct raft_persist cut = {

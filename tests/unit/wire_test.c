@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wire_test.c - messages, and what datagrams look like: kmod/format/wire.c.  TAP.
+ * wire_test.c - tests the encoding and decoding of messages in kmod/format/wire.c.  TAP.
  *
- * "wire_test --golden" prints tests/golden/wire.hex anew; a difference in it is
- * a change of the wire format and needs a new version.
+ * "wire_test --golden" prints the current contents for tests/golden/wire.hex.  Any difference is a
+ * change of the wire format, and needs a new version.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,8 +50,8 @@ static u8 entry_type(const struct raft_msg *m, u32 i)
 }
 
 /*
- * Entry 0 of an append is a no-op, commands have @len + their number bytes, and
- * a change has its own size.
+ * Encode @m with generated entries.  Entry 0 of an append is a no-op, command i has @len + i bytes,
+ * and a membership change has a fixed size.
  */
 static size_t encode(u8 *to, size_t size, const struct raft_msg *m, u32 len)
 {
@@ -91,7 +91,7 @@ static size_t encode(u8 *to, size_t size, const struct raft_msg *m, u32 len)
 static enum raft_wire_error decode_for(u32 node, const u8 *from, size_t len,
 				       struct raft_msg *m)
 {
-	/* An allocation of just that size: ASan sees each byte beyond. */
+	/* Use an exact-size allocation, so that ASan catches any overrun. */
 	u8 *copy = malloc(len ? len : 1);
 	enum raft_wire_error err;
 
@@ -108,7 +108,7 @@ static enum raft_wire_error decode(const u8 *from, size_t len,
 	return decode_for(SELF, from, len, m);
 }
 
-/* The headers; the commands have sums of their own. */
+/* Recompute the checksum of the headers.  Commands have their own checksums. */
 static void seal(u8 *msg, size_t len)
 {
 	u32 crc = crc32c(~0u, msg, offsetof(struct raft_wire_header, crc));
@@ -125,7 +125,7 @@ static void seal(u8 *msg, size_t len)
 	memcpy(msg + offsetof(struct raft_wire_header, crc), &crc, 4);
 }
 
-/* A message of each type, and of a type with each of its flags. */
+/* One message of each type, plus variants with the type's flags. */
 static const struct shape {
 	const char *name;
 	u8 type;
@@ -169,7 +169,7 @@ static struct raft_msg shape_msg(const struct shape *s)
 	return m;
 }
 
-/* Compared as they are encoded: the padding of a structure is anything. */
+/* Compare the encoded headers, because structure padding is undefined. */
 static bool same_header(const struct raft_msg *a, const struct raft_msg *b)
 {
 	static u8 one[RAFT_MAX_MSG_BYTES], two[RAFT_MAX_MSG_BYTES];
@@ -260,7 +260,7 @@ static void test_damage(void)
 	buf[len] = 0;
 	ok(decode(buf, len + 1, &out) == RAFT_WIRE_LENGTH,
 	   "a byte too many is refused");
-	/* Damage with a good checksum: nothing to expect but no crash. */
+	/* Corruption with a valid checksum may be accepted, but must not crash the decoder. */
 	for (i = 0; i < len; i++) {
 		u8 was = buf[i];
 
@@ -363,7 +363,7 @@ static void test_fields(void)
 #define C(f)	(sizeof(struct raft_wire_header) + \
 		 offsetof(struct raft_wire_entry, f))
 
-/* Of a part of 10 bytes at 1000 of a snapshot of 5000 (pitfall 49). */
+/* Invalid changes to a 10-byte chunk at offset 1000 of a 5000-byte snapshot (pitfall 49). */
 static const struct field part_fields[] = {
 	{ "no part", H(n_entries), 4, 0, RAFT_WIRE_FIELD },
 	{ "two parts", H(n_entries), 4, 2, RAFT_WIRE_LIMIT },
@@ -400,7 +400,7 @@ static void test_part_fields(void)
 	   "a part without bytes is a question");
 }
 
-/* What @m is refused with; it has an entry if it is a JOIN. */
+/* Encode @m, and return the result of decoding it on @node. */
 static enum raft_wire_error refusal(u32 node, const struct raft_msg *m)
 {
 	struct raft_msg out;
@@ -443,7 +443,7 @@ static void test_join(void)
 	ok(refusal(0, &m) == RAFT_WIRE_LIMIT, "refused: a join of two");
 }
 
-/* What a witness gets; nobody proposes it. */
+/* An entry without its command is valid in an append, for a witness, but not in a proposal. */
 static void test_bare(void)
 {
 	struct raft_msg m = sample_of(RAFT_MSG_APPEND, 2), out;
@@ -458,7 +458,7 @@ static void test_bare(void)
 	   "refused: a proposal without a command");
 }
 
-/* The head and the command by themselves are the same message. */
+/* A separately encoded header, followed by the command, must equal the whole message. */
 static void test_head(void)
 {
 	static u8 head[RAFT_MAX_MSG_BYTES];
@@ -479,7 +479,7 @@ static void test_head(void)
 	   "and is read with it");
 }
 
-/* Puts together what @cut gives for each part; true if it is a good message. */
+/* Reassemble the fragments that @cut produces.  Returns true if they form a valid message. */
 static bool assemble(size_t len, void (*cut)(struct raft_frag_out *part, u32 i))
 {
 	static struct raft_frag_mem mem;
@@ -506,7 +506,7 @@ static bool assemble(size_t len, void (*cut)(struct raft_frag_out *part, u32 i))
 
 static u8 other[RAFT_MSG_SHORT];
 static struct raft_frag_msg mine, theirs;
-static u32 odd_part;	/* from another message, or damaged */
+static u32 odd_part;	/* the fragment that is foreign or damaged */
 
 static void cut_mixed(struct raft_frag_out *part, u32 i)
 {
@@ -514,9 +514,9 @@ static void cut_mixed(struct raft_frag_out *part, u32 i)
 }
 
 /*
- * A part has a sum of its header only; what it brings has those of the message.  So
- * parts of two messages of one number, which no good sender has, must not make one,
- * nor must a part that was damaged or forged.
+ * A fragment's checksum covers only its header, so the message's checksums must protect the data.
+ * They must reject a damaged or forged fragment, and a mix of two messages with the same id, which
+ * no correct sender produces.
  */
 static void test_parts(void)
 {
