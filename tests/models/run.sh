@@ -1,23 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh [--long] [MODEL...] - owns how spin checks the models in this directory. TAP on
-# stdout.
+# run.sh [--long] [MODEL...] - checks the models in this directory with spin. Prints TAP.
 #
-# The head of each .pml says what is run, a line each; WORDS are for spin:
+# The header of each .pml file lists its runs, one per line. WORDS are arguments for spin:
 #
-#   holds: WORDS		REMARK	all states are looked at, and none breaks an assertion
-#   long: WORDS		REMARK	the same of more terms, entries, ...; only with --long
+#   holds: WORDS		REMARK	an exhaustive search must violate no assertion
+#   long: WORDS		REMARK	the same with more terms, entries, ...; only with --long
 #   fails: WORDS	REMARK	without one of the premises: spin must find a broken assertion
 #
-# The remark comes after a tab.  A search that ends early, for want of time or memory,
-# does not hold.
+# A tab precedes the remark. A search that runs out of time or memory counts as a failure.
 set -eu -o pipefail
 cd "$(dirname "$0")"
 # shellcheck source=tests/tap.sh
 . ../tap.sh
 
-# search MODEL MIB SECONDS O SLOTS WORDS...: SLOTS of the hash table, as a power of 2. Most
-# searches are over before a compiler has optimized them.
+# search MODEL MIB SECONDS O SLOTS WORDS...: build and run the verifier, with 2^SLOTS hash slots. O
+# is the optimization level: most searches take less time than optimizing would.
 search() {
 	local model=$1 mib=$2 limit=$3 o=$4 slots=$5
 	shift 5
@@ -35,7 +33,7 @@ is_right() {
 	fi
 }
 
-# one MODEL KIND WORDS: a line of TAP; if it is wrong also what spin says, and how it came.
+# one MODEL KIND WORDS: print one TAP line. On failure, add spin's output and the error trail.
 one() {
 	local model=$1 kind=$2 words bounds=(2000 300 0 20) t=$SECONDS status=0
 	read -ra words <<<"${3%%$'\t'*}"
