@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * badinput.c - every class of bad input to /dev/raft, and the exact answer.
+ * badinput.c - sends every class of bad input to /dev/raft, and checks the exact error.
  *
- * Runs on the real module, as root, in a network namespace without groups; makes
- * groups of one node on 127.0.0.1 and stops them.  Logs lie in the directory
- * given (default /tmp).  TAP on stdout; exit code 1 if a line is "not ok".
+ * Run it as root on the real module, in a network namespace without groups.  It starts and stops
+ * single-node groups on 127.0.0.1, with their logs in the given directory (default /tmp).  It
+ * prints TAP, and exits with 1 if a test fails.
  *
- * This file: TAP, helpers, and what all ioctls have in common.  The parts:
+ * This file has the helpers and the tests common to all ioctls.  Other tests are in
  * badinput_start.c (START, STOP, ATTACH), badinput_admin.c (MEMBERS, TRANSFER,
- * READ, SET), badinput_session.c (SESSION, APPLIED, what PROPOSE has for them),
+ * READ, SET), badinput_session.c (SESSION, APPLIED, their fields in PROPOSE),
  * badinput_batch.c (PROPOSE_BATCH), badinput_keys.c (keys), badinput_io.c (the rest).
  */
 #include <errno.h>
@@ -95,7 +95,7 @@ int do_ioctl(int fd, unsigned long cmd, const void *arg)
 
 void field_set(void *base, const struct field_case *c)
 {
-	/* little-endian or not: through the right type */
+	/* Copy from a variable of the field's width, so that byte order does not matter. */
 	uint8_t v8 = c->value;
 	uint16_t v16 = c->value;
 	uint32_t v32 = c->value;
@@ -135,7 +135,7 @@ int log_new(const char *name, int flags, long bytes)
 	return fd;
 }
 
-/* What is valid: one node on 127.0.0.1 that elects itself at once. */
+/* Fill in a valid START: a single node on 127.0.0.1, which elects itself at once. */
 void start_init(struct start *st, const char *name, uint64_t id, int log)
 {
 	memset(st, 0, sizeof(*st));
@@ -188,13 +188,13 @@ int wait_leader(int dev)
 	return do_ioctl(dev, RAFT_IOC_WAIT, &w);
 }
 
-/* What a program of version 1 has. */
+/* Structure sizes in earlier versions of the API. */
 #define STATUS_V1	offsetof(struct raft_ioc_status, config_index)
 #define PROPOSE_V1	offsetof(struct raft_ioc_propose, client)
 #define START_V1	offsetof(struct raft_ioc_start, snapshot_fd)
 #define SET_V2		offsetof(struct raft_ioc_set, snapshot_at)
 
-/* Every ioctl, its size, and its answer to a structure of zeros but the size. */
+/* Each ioctl, its minimum size, and its result if all fields except the size are zero. */
 static const struct {
 	const char *name;
 	unsigned long cmd;
@@ -234,7 +234,7 @@ static const struct {
 
 #define N_CMDS	(sizeof(cmds) / sizeof(cmds[0]))
 
-/* Sizes and pointers that no structure can have. */
+/* Try structure sizes at and beyond both limits. */
 static void test_sizes(int dev, unsigned int i)
 {
 	const char *name = cmds[i].name;
@@ -298,7 +298,7 @@ static void test_pointers(int dev, unsigned int i)
 	expect(do_ioctl(dev, cmd, end + 2), -EFAULT,
 	       "%s whose size ends in no memory", name);
 
-	/* All there, but what comes out cannot be written. */
+	/* The structure is readable, but the results cannot be written back. */
 	memset(map, 0, page);
 	memcpy(map, &cmds[i].size, sizeof(uint32_t));
 	if (mprotect(map, page, PROT_READ))
@@ -325,7 +325,7 @@ void test_generic(void)
 	       "ioctl of another type");
 	expect(do_ioctl(dev, 0, buf), -ENOTTY, "ioctl 0");
 	expect(do_ioctl(dev, 0xffffffff, buf), -ENOTTY, "ioctl 0xffffffff");
-	/* Size and direction of the number do not matter, those inside do. */
+	/* The size and direction bits of the ioctl number are ignored.  The size field counts. */
 	memset(buf, 0, sizeof(buf));
 	buf[0] = sizeof(struct raft_ioc_features);
 	expect(do_ioctl(dev, _IO(RAFT_IOC_TYPE, 0), buf), 0,

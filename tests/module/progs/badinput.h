@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * badinput.h - what the parts of badinput share: TAP, a valid START, a log.
+ * badinput.h - helpers shared by the badinput tests: TAP output, a valid START, log files.
  */
 #ifndef _BADINPUT_H
 #define _BADINPUT_H
@@ -14,13 +14,13 @@
 #define DEV		"/dev/raft"
 #define LOG_BYTES	(8 << 20)
 
-/* A START with room for its members behind it. */
+/* A START argument, followed by its array of members. */
 struct start {
 	struct raft_ioc_start s;
 	struct raft_ioc_member m[RAFT_NODES_MAX + 1];
 };
 
-/* A field of a structure set to a value, and what the kernel says to it. */
+/* A test case: set one field of a structure to @value, and expect the result @want. */
 struct field_case {
 	const char *what;
 	size_t offset;
@@ -38,9 +38,9 @@ struct field_case {
 
 void field_set(void *base, const struct field_case *c);
 
-/* 0 or more, or -errno, of a system call. */
+/* Convert a system call's return value to a nonnegative result or -errno. */
 int res(long ret);
-/* One TAP line. */
+/* Print one TAP line. */
 void check(bool ok, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void expect(int got, int want, const char *fmt, ...)
@@ -54,13 +54,13 @@ void start_init(struct start *st, const char *name, uint64_t id, int log);
 int group_start(int dev, const char *name, uint64_t id, const char *log);
 int group_stop(int dev, const char *name);
 int wait_leader(int dev);
-/* A valid PROPOSE. */
+/* Fill in a valid PROPOSE. */
 void propose_init(struct raft_ioc_propose *p);
-/* A group "io" of one node, led by it; an open file attached to it. */
+/* Start the single-node group "io", and wait for its election.  Returns an attached file. */
 int fresh_group(int flags);
 const char *log_path(const char *name);
 
-/* The parts. */
+/* The tests, which main() runs in turn. */
 void test_generic(void);
 void test_start(void);
 void test_logs(void);

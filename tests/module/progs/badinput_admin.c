@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * badinput_admin.c - bad input to MEMBERS, TRANSFER, READ and SET, and what the
- * only node of a group answers to good input.
+ * badinput_admin.c - bad input to MEMBERS, TRANSFER, READ, JOIN and SET, and the results of valid
+ * input in a single-node group.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,13 +13,13 @@
 
 #include "badinput.h"
 
-/* A MEMBERS with room for its changes behind it. */
+/* A MEMBERS argument, followed by its array of changes. */
 struct members {
 	struct raft_ioc_members m;
 	struct raft_ioc_change c[RAFT_NODES_MAX + 1];
 };
 
-/* What is valid: node 2 on 127.0.0.2, to become a learner. */
+/* Fill in a valid MEMBERS: add node 2 on 127.0.0.2 as a learner. */
 static void members_init(struct members *ms)
 {
 	memset(ms, 0, sizeof(*ms));
@@ -42,7 +42,7 @@ static const struct field_case members_cases[] = {
 	MEMBERS(m.flags, 4, -EINVAL),
 	MEMBERS(m.flags, 0x80000000, -EINVAL),
 	MEMBERS(m.n_changes, 0, -EINVAL),
-	MEMBERS(m.n_changes, 2, -EINVAL),	/* not joint */
+	MEMBERS(m.n_changes, 2, -EINVAL),	/* needs RAFT_MEMBERS_JOINT */
 	MEMBERS(m.n_changes, 17, -EINVAL),
 	MEMBERS(m.n_changes, 0xffffffff, -EINVAL),
 	MEMBERS(m.change_size, 0, -EINVAL),
@@ -55,9 +55,9 @@ static const struct field_case members_cases[] = {
 	MEMBERS(c[0].op, 0, -EINVAL),
 	MEMBERS(c[0].op, 9, -EINVAL),
 	MEMBERS(c[0].op, 0xffffffff, -EINVAL),
-	MEMBERS(c[0].op, RAFT_MEMBERS_PROMOTE, -EINVAL),	/* an address */
+	MEMBERS(c[0].op, RAFT_MEMBERS_PROMOTE, -EINVAL),	/* takes no address */
 	MEMBERS(c[0].op, RAFT_MEMBERS_REMOVE, -EINVAL),
-	MEMBERS(c[0].op, RAFT_MEMBERS_ABORT, -EINVAL),		/* somebody */
+	MEMBERS(c[0].op, RAFT_MEMBERS_ABORT, -EINVAL),		/* takes no member */
 	MEMBERS(c[0].reserved, 1, -EINVAL),
 	MEMBERS(c[0].member.id, 0, -EINVAL),
 	MEMBERS(c[0].member.flags, 1, -EINVAL),
@@ -70,7 +70,7 @@ static const struct field_case members_cases[] = {
 	MEMBERS(c[0].member.addr[4], 1, -EINVAL),
 };
 
-/* Of one member: who it is, and what the group of node 1 alone says to it. */
+/* Request the change @op for member @id, with or without an address.  Returns 0 or -errno. */
 static int one_change(int dev, struct members *ms, uint32_t op, uint32_t id,
 		      bool address)
 {
@@ -91,7 +91,7 @@ static void test_members_refused(int dev)
 {
 	struct members ms;
 
-	/* Not before the leader has committed in its term. */
+	/* A leader accepts membership changes only after it has committed an entry in its term. */
 	expect(res(write(dev, "x", 1)), 1, "write");
 	expect(one_change(dev, &ms, RAFT_MEMBERS_ADD_LEARNER, 1, true),
 	       -EEXIST, "MEMBERS: add who is there");
@@ -281,7 +281,7 @@ static const struct field_case join_cases[] = {
 	JOIN(via.addr[4], 1),
 };
 
-/* To whom nobody listens, or what is no address: of a group of one. */
+/* JOIN in a single-node group, through invalid addresses and through a port with no listener. */
 void test_join(void)
 {
 	struct raft_ioc_join j, good = {
@@ -330,7 +330,7 @@ static const struct set_case {
 	SET(mask, 0, 0),
 	SET(mask, 0x40000, 0),
 	SET(mask, 0x80000001, 0),
-	SET(flags, 1, 0x7ff),			/* CREATE is not to be set */
+	SET(flags, 1, 0x7ff),			/* CREATE is valid only in START */
 	SET(flags, RAFT_START_NO_PREVOTE, RAFT_SET_CHECK_QUORUM),
 	SET(flags, RAFT_START_NO_CHECK_QUORUM, RAFT_SET_PREVOTE),
 	SET(election_timeout_ms, 4, RAFT_SET_ELECTION_TIMEOUT),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * badinput_batch.c - bad input to PROPOSE_BATCH: what is wrong with one command, or
- * cannot be read or written, proposes none.
+ * badinput_batch.c - bad input to PROPOSE_BATCH.  If one command is invalid or in inaccessible
+ * memory, none of the batch may be proposed.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +22,7 @@ static char big[RAFT_COMMAND_MAX];
 #define COMMAND(field, val, err) \
 	FIELD(struct raft_ioc_command, field, val, err)
 
-/* A valid one of N commands. */
+/* Fill in a valid batch of N commands. */
 static void batch_init(struct raft_ioc_propose_batch *b)
 {
 	unsigned int i;
@@ -66,7 +66,7 @@ static const struct field_case batch_cases[] = {
 	BATCH(reserved, 1, -EINVAL),
 };
 
-/* In the third command: all say so. */
+/* Bad fields for the third command.  Every command of the batch must report the error. */
 static const struct field_case command_cases[] = {
 	COMMAND(data, 0, -EFAULT),
 	COMMAND(data, UINT64_MAX, -EFAULT),
@@ -104,7 +104,7 @@ static void bad_arguments(int dev)
 		       command_cases[i].what);
 		check(all_say(-command_cases[i].want, 0), "all say so");
 	}
-	/* More bytes than may be together. */
+	/* The total size exceeds RAFT_BATCH_BYTES. */
 	batch_init(&b);
 	b.n_commands = RAFT_BATCH_BYTES / RAFT_COMMAND_MAX + 1;
 	for (i = 0; i < b.n_commands; i++) {
@@ -117,7 +117,7 @@ static void bad_arguments(int dev)
 	      "all say so");
 }
 
-/* Commands that go over to a page which is not there, or not to be written. */
+/* The array of commands extends into a read-only or unmapped page. */
 static void bad_memory(int dev)
 {
 	long page = sysconf(_SC_PAGESIZE);
@@ -146,7 +146,7 @@ static void bad_memory(int dev)
 	check(at[0].error == EFAULT && at[1].error == EFAULT,
 	      "the others say so");
 
-	/* Bytes of the third. */
+	/* The third command's data extends into the unmapped page. */
 	batch_init(&b);
 	cmds[2].data = (uintptr_t)(map + page - 2);
 	expect(do_ioctl(dev, RAFT_IOC_PROPOSE_BATCH, &b), -EFAULT,
@@ -188,7 +188,7 @@ static void good(int dev)
 	expect(do_ioctl(dev, RAFT_IOC_PROPOSE_BATCH, &b), 0,
 	       "PROPOSE_BATCH of two of the largest");
 
-	/* Of a newer program. */
+	/* A newer program passes larger command structures. */
 	memset(large, 0, sizeof(large));
 	batch_init(&b);
 	large[0].c = cmds[0];
@@ -204,7 +204,7 @@ static void good(int dev)
 	       "PROPOSE_BATCH of larger ones, the rest not zero");
 	check(large[0].c.error == E2BIG && !large[0].c.index, "both say so");
 
-	/* Some in a session: a copy, one that is too old, and what is new. */
+	/* A batch in a session, with new serials, a duplicate and a stale serial. */
 	expect(do_ioctl(dev, RAFT_IOC_SESSION, &s), 0, "SESSION");
 	batch_init(&b);
 	for (i = 0; i < N; i++)

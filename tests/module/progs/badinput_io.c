@@ -19,7 +19,7 @@
 #include "badinput.h"
 
 static char big[RAFT_COMMAND_MAX + 1];
-static void *volatile null;	/* so that the compiler does not object */
+static void *volatile null;	/* hides the NULL from compiler warnings */
 
 int fresh_group(int flags)
 {
@@ -66,7 +66,7 @@ void test_propose(void)
 	expect(do_ioctl(ro, RAFT_IOC_PROPOSE, &p), -EBADF,
 	       "PROPOSE on a file opened for reading");
 
-	/* Results that cannot be written must not let it be proposed. */
+	/* If the results cannot be written back, the command must not be proposed. */
 	map = mmap(NULL, 4096, PROT_READ | PROT_WRITE,
 		   MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	propose_init(map);
@@ -193,7 +193,7 @@ void test_status(void)
 	s.peers = (uintptr_t)peers;
 	expect(do_ioctl(dev, RAFT_IOC_STATUS, &s), -EINVAL,
 	       "STATUS with peers of size 0");
-	/* As they were in version 1. */
+	/* One byte less than the peer structure of API version 1. */
 	s.peer_size = offsetof(struct raft_ioc_peer, election_timeout_ms) - 1;
 	expect(do_ioctl(dev, RAFT_IOC_STATUS, &s), -EINVAL,
 	       "STATUS with peers that are too small");
@@ -207,7 +207,7 @@ void test_status(void)
 	s.peers = (uintptr_t)peers;
 	s.n_peers = 2;
 	memset(peers, 0xff, sizeof(peers));
-	/* As of another group, before. */
+	/* Leave stale output fields, as if the structure had been used for another group. */
 	s.snapshot = 1000;
 	s.coming = 2000;
 	s.snapshot_flags = RAFT_SNAPSHOT_WANTED;
@@ -236,7 +236,7 @@ void test_status(void)
 	close(dev);
 }
 
-/* Small records are copied in runs.  They must equal single records, also before a bad page. */
+/* Small records are copied in bulk.  The data must match single reads, even up to a bad page. */
 static void read_runs(void)
 {
 	enum { RECORDS = 200, ROOM = 65536, USABLE = 6000 };
@@ -269,7 +269,7 @@ static void read_runs(void)
 	close(dev);
 }
 
-/* What three commands look like, and every buffer that is too small. */
+/* Check the format of the records that read() returns, and reads into short or bad buffers. */
 void test_read(void)
 {
 	char buf[512], *end;
@@ -305,7 +305,7 @@ void test_read(void)
 	       "readv of both records");
 	check(!memcmp(buf + sizeof(*r), "abc", 3), "in one piece");
 
-	/* A record that ends in no memory is not lost. */
+	/* A record is not consumed if copying it faults partway. */
 	end = mmap(NULL, 8192, PROT_READ | PROT_WRITE,
 		   MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (end == MAP_FAILED || mprotect(end + 4096, 4096, PROT_NONE))
@@ -381,7 +381,7 @@ void test_seek_poll(void)
 	close(dev);
 }
 
-/* Runs @fn in a child; its exit code. */
+/* Run @fn in a child process, and return its exit code. */
 static int in_child(int (*fn)(int dev), int dev)
 {
 	int status = 0;
@@ -414,7 +414,7 @@ static int as_nobody(int dev)
 		return 3;
 	if (do_ioctl(dev, RAFT_IOC_STOP, &n) != -EPERM)
 		return 4;
-	/* Who was given an open file may use it, but not change the group. */
+	/* An unprivileged user may use an inherited file, but not reconfigure the group. */
 	if (do_ioctl(dev, RAFT_IOC_STATUS, &st))
 		return 5;
 	if (do_ioctl(dev, RAFT_IOC_READ, &r))
@@ -431,7 +431,7 @@ static int as_user_root(int dev)
 	struct raft_ioc_start s = { .size = sizeof(s) };
 
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET))
-		return 77;	/* not built in, or we are in a chroot */
+		return 77;	/* no user namespaces, or we are in a chroot */
 	return do_ioctl(dev, RAFT_IOC_START, &s) == -EPERM ? 0 : 2;
 }
 
@@ -453,7 +453,7 @@ static int elsewhere(int dev)
 	return write(dev, "x", 1) == 1 ? 0 : 5;
 }
 
-/* The namespace dies with the child, the file in it does not keep it. */
+/* Leave a group running in a namespace that dies with this child.  The file must not pin it. */
 static int orphan(int dev)
 {
 	(void)dev;

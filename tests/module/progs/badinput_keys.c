@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * badinput_keys.c - bad keys for START and SET, and that no call gives a key back.
+ * badinput_keys.c - bad keys for START and SET.  Also checks that STATUS never reveals a key.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -9,13 +9,13 @@
 
 #include "badinput.h"
 
-/* A SET with room for its keys behind it. */
+/* A SET argument, followed by its array of keys. */
 struct keys {
 	struct raft_ioc_set s;
 	struct raft_ioc_key k[RAFT_KEYS_MAX + 1];
 };
 
-/* What is valid: none, and a key. */
+/* Fill in a valid SET with two keys: RAFT_KEY_NONE and a real key. */
 static void keys_init(struct keys *ks)
 {
 	memset(ks, 0, sizeof(*ks));
@@ -43,7 +43,7 @@ static const struct field_case keys_cases[] = {
 	KEYS(k[0].flags, 2, -EINVAL),
 	KEYS(k[0].flags, 0x80000001, -EINVAL),
 	KEYS(k[0].reserved, 1, -EINVAL),
-	KEYS(k[0].key[31], 1, -EINVAL),			/* but it is none */
+	KEYS(k[0].key[31], 1, -EINVAL),			/* RAFT_KEY_NONE with key bytes */
 	KEYS(k[1].flags, RAFT_KEY_NONE, -EINVAL),
 	KEYS(k[1].reserved, 1, -EINVAL),
 };

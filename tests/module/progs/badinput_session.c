@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * badinput_session.c - bad input to SESSION and APPLIED, and to what PROPOSE has
- * for sessions and results; what is said of a session that is not open.
+ * badinput_session.c - bad input to SESSION, APPLIED and PROGRESS, and to the session and result
+ * fields of PROPOSE, including sessions that are not open.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 
 static char room[RAFT_RESULT_MAX + 1];
 
-/* Without a session and a flag. */
+/* Changes to a PROPOSE that has no session and no flags. */
 static const struct field_case plain_cases[] = {
 	PROPOSE(flags, RAFT_PROPOSE_RESULT | RAFT_PROPOSE_NOWAIT, -EINVAL),
 	PROPOSE(client, 1, -EINVAL),
@@ -22,7 +22,7 @@ static const struct field_case plain_cases[] = {
 	PROPOSE(result_len, 1, -EINVAL),
 };
 
-/* With number 1 of session 1, which is none, and a result. */
+/* Changes to a PROPOSE that asks for a result, with serial 1 in the nonexistent session 1. */
 static const struct field_case session_cases[] = {
 	PROPOSE(client, 0, -EINVAL),
 	PROPOSE(client, (1ULL << 56), -EINVAL),
@@ -30,8 +30,8 @@ static const struct field_case session_cases[] = {
 	PROPOSE(client_serial, 0, -EINVAL),
 	PROPOSE(client_serial, UINT64_MAX, -EKEYEXPIRED),
 	PROPOSE(client, 1000000, -EKEYEXPIRED),
-	PROPOSE(flags, 0, -EINVAL),			/* but a result */
-	PROPOSE(size, 48, -EINVAL),			/* but a flag */
+	PROPOSE(flags, 0, -EINVAL),			/* a result buffer without the flag */
+	PROPOSE(size, 48, -EINVAL),			/* the flag without the result fields */
 	PROPOSE(size, 72, -EINVAL),
 	PROPOSE(result, 0, -EFAULT),
 	PROPOSE(result, UINT64_MAX, -EFAULT),
@@ -78,7 +78,7 @@ static int progress(int dev, struct raft_ioc_progress p)
 #define PROGRESS(want, why, ...) \
 	expect(progress(dev, (struct raft_ioc_progress){ __VA_ARGS__ }), want, "PROGRESS " why)
 
-/* The entry after @command has no record. */
+/* The entry after @command is a duplicate, so read() returns no record for it. */
 static void progress_cases(int dev, uint64_t command)
 {
 	struct raft_ioc_name attach = { sizeof(attach), RAFT_ATTACH_STATE_MACHINE, "io" };
@@ -150,7 +150,7 @@ void test_session(void)
 	p.client_serial = UINT64_MAX;
 	expect(do_ioctl(dev, RAFT_IOC_PROPOSE, &p), 0,
 	       "PROPOSE of the largest number");
-	/* A program of version 1 knows nothing of this. */
+	/* The structure of API version 1 ends before the session and result fields. */
 	propose_init(&p);
 	p.size = offsetof(struct raft_ioc_propose, client);
 	p.client = 77;
@@ -168,11 +168,11 @@ void test_session(void)
 	FIELD(struct raft_ioc_applied, field, val, err)
 
 static const struct field_case applied_cases[] = {
-	APPLIED(flags, 0, -EINVAL),			/* but a result */
+	APPLIED(flags, 0, -EINVAL),			/* a result without the flag */
 	APPLIED(flags, 3, -EINVAL),
 	APPLIED(flags, 0x80000000, -EINVAL),
 	APPLIED(index, 0, -EINVAL),
-	APPLIED(index, 1, -EINVAL),			/* no command */
+	APPLIED(index, 1, -EINVAL),			/* this entry is not a command */
 	APPLIED(index, 1000000, -EINVAL),
 	APPLIED(index, UINT64_MAX, -EINVAL),
 	APPLIED(result, 0, -EFAULT),
@@ -220,7 +220,7 @@ void test_applied(void)
 	expect(do_ioctl(dev, RAFT_IOC_APPLIED, &a), 0,
 	       "APPLIED of no command, without a result");
 
-	/* A result that has less room than it needs. */
+	/* The result is longer than the caller's buffer. */
 	expect(do_ioctl(dev, RAFT_IOC_SESSION, &s), 0, "SESSION");
 	propose_init(&p);
 	p.client = s.client;

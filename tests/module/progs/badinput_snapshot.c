@@ -14,7 +14,7 @@
 #define SNAPSHOT(field, val, err) \
 	FIELD(struct raft_ioc_snapshot, field, val, err)
 
-/* Of a valid one, which has an index that is applied. */
+/* Changes to a valid SNAPSHOT of an applied index. */
 static const struct field_case cases[] = {
 	SNAPSHOT(flags, 2, -EINVAL),
 	SNAPSHOT(flags, 0x80000000, -EINVAL),
@@ -56,7 +56,7 @@ static int start_with_snapshots(int dev)
 	return ret;
 }
 
-/* The second file for snapshots has only zeros yet, as a new log has. */
+/* START must refuse a snapshot file as a log, even if the file is still all zeros. */
 static void test_taken(int dev)
 {
 	int slot = open(log_path("snap-1"), O_RDWR), log = log_new("log-self", O_RDWR, LOG_BYTES);

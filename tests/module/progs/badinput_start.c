@@ -32,11 +32,11 @@ static const struct field_case start_cases[] = {
 	START(s.name[1], 0xff, -EINVAL),
 	START(s.group_id, 0, -EINVAL),
 	START(s.node_id, 0, -EINVAL),
-	START(s.node_id, 2, -EINVAL),		/* and listen is empty */
+	START(s.node_id, 2, -EINVAL),		/* a non-member must set listen */
 	START(s.log_fd, 0xffffffff, -EBADF),
 	START(s.log_fd, 9999, -EBADF),
 	START(s.log_fd, 0x7fffffff, -EBADF),
-	START(s.n_members, 0, -EINVAL),		/* and listen is empty */
+	START(s.n_members, 0, -EINVAL),		/* a blank node must set listen */
 	START(s.n_members, 2, -EINVAL),		/* the second is all zero */
 	START(s.n_members, 17, -EINVAL),
 	START(s.n_members, 0xffffffff, -EINVAL),
@@ -47,7 +47,7 @@ static const struct field_case start_cases[] = {
 	START(s.members, 0, -EFAULT),
 	START(s.members, 1, -EFAULT),
 	START(s.members, UINT64_MAX, -EFAULT),
-	START(s.listen.port, 1, -EINVAL),	/* but members say where */
+	START(s.listen.port, 1, -EINVAL),	/* a member must not set listen */
 	START(s.listen.id, 1, -EINVAL),
 	START(s.listen.addr[15], 1, -EINVAL),
 	START(s.election_timeout_ms, 9, -EINVAL),
@@ -65,9 +65,9 @@ static const struct field_case start_cases[] = {
 	START(s.reserved, 1, -EINVAL),
 	START(s.reserved, 1ULL << 63, -EINVAL),
 	START(m[0].id, 0, -EINVAL),
-	START(m[0].id, 2, -EINVAL),		/* not ours: listen is empty */
-	START(m[0].flags, 1, -EINVAL),		/* nobody can vote */
-	START(m[0].flags, 2, -EINVAL),		/* only a log says such */
+	START(m[0].id, 2, -EINVAL),		/* a non-member must set listen */
+	START(m[0].flags, 1, -EINVAL),		/* a learner, so there is no voter */
+	START(m[0].flags, 2, -EINVAL),		/* this flag is valid only in a log */
 	START(m[0].flags, 8, -EINVAL),
 	START(m[0].family, 0, -EINVAL),
 	START(m[0].family, AF_UNIX, -EINVAL),
@@ -81,7 +81,7 @@ static const struct field_case start_cases[] = {
 	START(m[0].addr[0], 128, -EADDRNOTAVAIL),
 };
 
-/* A port that a socket of another program has. */
+/* START fails if another socket is bound to the port. */
 static void test_start_port(int dev, int log)
 {
 	struct sockaddr_in in = { .sin_family = AF_INET };
@@ -132,7 +132,7 @@ static void test_start_ipv6(int dev, int log)
 	       "START on an IPv6 address that is not here");
 }
 
-/* Nothing of what was refused is left: the name and the log are still free. */
+/* A refused START must leave nothing behind: the name and the log stay available. */
 void test_start(void)
 {
 	int fd = log_new("log", O_RDWR, LOG_BYTES), dev = dev_open(O_RDWR);
@@ -290,7 +290,7 @@ static int name_call(int dev, unsigned long cmd, const char *name,
 {
 	struct raft_ioc_name n = { .size = sizeof(n), .flags = flags };
 
-	/* Names that fill the field have no end: memcpy() is meant. */
+	/* Use memcpy() on purpose, so that a name that fills the field is unterminated. */
 	memcpy(n.name, name, strnlen(name, sizeof(n.name)));
 	return do_ioctl(dev, cmd, &n);
 }

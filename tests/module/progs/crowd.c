@@ -162,7 +162,7 @@ int main(int argc, char **argv)
 	dev = open("/dev/raft", O_RDWR);
 	if (lseek(dev, 0, SEEK_END) < 0 || setrlimit(RLIMIT_NOFILE, &files))
 		err(1, "/dev/raft");
-	/* A thread that enlarges the table of descriptors would sleep for that. */
+	/* Grow the descriptor table now, or a thread would sleep while it grows. */
 	close(dup2(dev, files.rlim_cur - 1));
 	run_in_turns();
 	pthread_attr_init(&small);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * decrypt.c - opens the AES-GCM datagrams on eth0 with OpenSSL, from the text of wire.rst alone.
+ * decrypt.c - decrypts the AES-GCM datagrams on eth0 with OpenSSL, following only wire.rst.
  *
  *	module-decrypt KEY COUNT
  *

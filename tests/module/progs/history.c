@@ -1,42 +1,40 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * history.c - concurrent clients of a group, and what they saw, as a history for
- * build/lincheck.
+ * history.c - runs concurrent clients on a group, and records a history for build/lincheck.
  *
  *	history [options] MODEL FILE	MODEL is register or list
- *	history tick FILE		a clock for several machines, until killed
+ *	history tick FILE		keep a shared clock in FILE, until killed
  *
  *	-g GROUP	default g
  *	-n N		nodes 1 to N are the namespaces n1 to nN; without it this
  *			machine is node -i
  *	-i I		default 1
- *	-r RUN		of this node: no two runs may have the same (0)
- *	-c CLIENTS	of each node (3); the first one only reads
- *	-k KEYS		(2)
- *	-o OPS		of each client at most (100000)
- *	-t MS		mean time to think (20)
- *	-w PERCENT	of the operations are writes (50)
- *	-l PERCENT	of the reads trust a lease (30)
- *	-s SEED		of what the clients do (1)
- *	-C FILE		tell the time by this clock, see "tick"
- *	-j		note writes before they are made, as lines "#?": this machine
- *			may be switched off
+ *	-r RUN		run number, unique on this node (0)
+ *	-c CLIENTS	clients per node (3); the first one only reads
+ *	-k KEYS		number of keys (2)
+ *	-o OPS		maximum operations per client (100000)
+ *	-t MS		mean think time (20)
+ *	-w PERCENT	share of writes among the operations (50)
+ *	-l PERCENT	share of lease reads among the reads (30)
+ *	-s SEED		random seed (1)
+ *	-C FILE		take timestamps from this shared clock; see "tick"
+ *	-j		log each write in advance as a "#?" line, in case this machine
+ *			loses power
  *	-b		broken on purpose: read without a barrier
- *	-R		beside a released version: its formats, and no sessions
+ *	-R		interoperate with a released version: use its formats, and no sessions
  *
- * A client does one operation after the other at one node: it writes a value that
- * nobody else writes, or reads: a barrier, then the node's state machine, which
- * history_replica.c keeps.  The history records the outcome that libraftko reports.
- * A client whose node is down waits.
+ * Each client runs one operation at a time on one node.  A write uses a unique value.  A read waits
+ * for a barrier, and then queries the node's state machine (history_replica.c).  The history
+ * records the outcome that libraftko reports.  A client whose node is down waits.
  *
- * At a leader that is cut off whoever writes soon waits, and reads no more.  So one
- * client of each node only reads: it would see what is stale there.
+ * On a partitioned leader, every client that writes soon blocks, and so stops reading.  One client
+ * per node therefore only reads, to catch stale reads there.
  *
- * SIGTERM ends the load.  Then each node reads each key once more, a list with all
- * of its elements, when it can; so the nodes must be well again by then.
+ * SIGTERM ends the load.  Each node then reads every key once more, with all elements of a list,
+ * and retries until that succeeds.  So all faults must be healed by then.
  *
- * A third of the writes use a session, and only those are retried.  A call is
- * timed by the clock before it, a return by the clock after it.
+ * A third of the writes use a session, and only those are retried.  Timestamps are taken before the
+ * call and after the return.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -53,7 +51,7 @@
 
 #include "history.h"
 
-#define REST_US		100000		/* after an error */
+#define REST_US		100000		/* delay after an error */
 #define FINAL_S		180
 #define TICK_US		500
 
@@ -85,13 +83,13 @@ static int clock_fd = -1;
 static volatile sig_atomic_t ended;
 
 /**
- * struct client - does one operation after the other
- * @id: its name in the history
- * @replica: the state machine of its node
- * @session: for some of its writes
- * @writes: percent of its operations
- * @seed: of its random numbers
- * @count: values that it wrote
+ * struct client - runs one operation at a time
+ * @id: client id in the history
+ * @replica: the state machine of the client's node
+ * @session: session for a third of the writes
+ * @writes: percentage of operations that are writes
+ * @seed: state for rand_r()
+ * @count: number of writes so far
  */
 struct client {
 	pthread_t thread;
@@ -116,8 +114,8 @@ static void on_term(int sig)
 }
 
 /*
- * Between two values of a clock for several machines anything may happen at once;
- * but what saw a value has happened before what saw a larger one.
+ * The shared clock is coarse, so events with the same timestamp count as concurrent.  But a smaller
+ * timestamp was always taken before a larger one, on any machine.
  */
 static uint64_t now(void)
 {
@@ -133,7 +131,7 @@ static uint64_t now(void)
 	return ts.tv_sec * 1000000000ull + ts.tv_nsec;
 }
 
-/* Until it is killed. */
+/* Keep writing the current time to @file, until killed. */
 __attribute__((noreturn)) static void tick(const char *file)
 {
 	int fd = open(file, O_RDWR | O_CREAT | O_TRUNC, 0644);
@@ -150,7 +148,7 @@ __attribute__((noreturn)) static void tick(const char *file)
 	}
 }
 
-/* The beginning of a line; the rest follows before the unlock. */
+/* Lock the history and start a line.  line_end() finishes the line and unlocks. */
 static void line_begin(const struct client *c, const char *mark, uint64_t call,
 		       unsigned int key, const char *what)
 {
@@ -190,7 +188,7 @@ static bool do_write(struct client *c, unsigned int key)
 	}
 	line_begin(c, "", call, key, NULL);
 	fprintf(history, "%" PRIu64 " %u/%s %" PRIu64 " ", ret, key, what, value);
-	/* Nobody says where it is if it came here only as a part of a snapshot. */
+	/* The position is unknown if this node received the command only within a snapshot. */
 	if (opt.list && index)
 		fprintf(history, "%" PRIu64, index);
 	else
@@ -215,7 +213,7 @@ static void view_print(const struct replica_view *view)
 		fprintf(history, "%s%" PRIu64, i ? "," : "", view->values[i]);
 }
 
-/* Returns false if it failed, which the history tells, too. */
+/* Returns false if the read failed.  Failures are recorded in the history too. */
 static bool do_read(struct client *c, unsigned int key, enum replica_read how, bool all)
 {
 	uint64_t call = now(), ret;
@@ -289,7 +287,7 @@ static void load(void)
 {
 	unsigned int n = opt.nodes ? opt.nodes : 1, i, k;
 	unsigned int first = opt.nodes ? 1 : opt.node;
-	unsigned int each = opt.clients + 1;	/* the last one reads at the end */
+	unsigned int each = opt.clients + 1;	/* one extra for the final reads */
 	struct client *c = calloc(n * each, sizeof(*c));
 	struct replica *r;
 	char *netns = NULL;
@@ -365,7 +363,7 @@ int main(int argc, char **argv)
 	if (argc == 3 && !strcmp(argv[1], "tick"))
 		tick(argv[2]);
 	options(argc, argv);
-	/* Clients that outlive their test would work at the next one's group. */
+	/* Clients that outlived their test would write to the next test's group. */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	signal(SIGTERM, on_term);
 	if (opt.clock) {

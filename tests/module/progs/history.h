@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * history.h - what history.c and the replicas that its clients use agree on.
+ * history.h - the interface between the clients in history.c and their replicas.
  */
 #ifndef _HISTORY_H
 #define _HISTORY_H
@@ -9,14 +9,14 @@
 #include <stdint.h>
 #include <raftko.h>
 
-#define HISTORY_KEYS	16	/* at most */
+#define HISTORY_KEYS	16	/* maximum number of keys */
 
 /**
- * struct replica_view - a key as of an index
- * @n: commands on it
- * @value: of the last one
- * @hash: lin_list_hash() over the values of all
- * @values: of all, to be freed, if they were asked for
+ * struct replica_view - the state of a key at a log index
+ * @n: number of commands on the key
+ * @value: value of the last command
+ * @hash: lin_list_hash() of all values
+ * @values: all values, if requested; the caller frees them
  */
 struct replica_view {
 	uint64_t n;

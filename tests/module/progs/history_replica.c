@@ -2,8 +2,8 @@
 /*
  * history_replica.c - a node's state machine on libraftko: a few keys.
  *
- * All versions of a key are kept, so that a read sees exactly the index of its barrier.  Later
- * commands would hide a barrier that promises too little.
+ * All versions of a key are kept, so that a read sees the state at exactly the index of its
+ * barrier.  Otherwise later commands would hide a barrier whose index is too low.
  *
  * One thread per node runs the library's loop, and opens it anew, with an empty state, whenever the
  * group has stopped.  Clients make their requests under the same lock, and sleep until the reply.
@@ -24,13 +24,13 @@
 #define COMMAND_MAGIC	0x68697374u
 #define RETRY_US	50000
 #define TIMEOUT_MS	3000
-#define ATTEMPTS	3	/* of a command in a session */
+#define ATTEMPTS	3	/* attempts per command in a session */
 
 /**
  * struct command - what the clients propose
  * @magic: COMMAND_MAGIC
  * @key: below HISTORY_KEYS
- * @value: to write or to append
+ * @value: the value to write or append
  */
 struct command {
 	uint32_t magic;
@@ -40,9 +40,9 @@ struct command {
 
 /**
  * struct version - a key after a command
- * @index: of the command in the log
- * @value: what it wrote or appended
- * @hash: of the list up to here, lin_list_hash()
+ * @index: log index of the command
+ * @value: the value written or appended
+ * @hash: lin_list_hash() of the list up to this value
  */
 struct version {
 	uint64_t index;
@@ -51,10 +51,10 @@ struct version {
 };
 
 /**
- * struct saved - a version of a key in a snapshot; those of a key are in order
+ * struct saved - a version of a key in a snapshot, which lists them in log order
  * @key: below HISTORY_KEYS
- * @index: of the command in the log
- * @value: what it wrote or appended
+ * @index: log index of the command
+ * @value: the value written or appended
  */
 struct saved {
 	uint64_t key;
@@ -63,10 +63,10 @@ struct saved {
 };
 
 /**
- * struct key - a key and all that it ever was
- * @n: commands on it
- * @cap: room in @versions
- * @versions: in the order of the log
+ * struct key - a key with all its versions
+ * @n: number of versions
+ * @cap: capacity of @versions
+ * @versions: one per command, in log order
  */
 struct key {
 	uint64_t n;
@@ -77,11 +77,11 @@ struct key {
 /**
  * struct replica - a node's state machine
  * @lock: protects @node and @keys
- * @replied: a request has ended
+ * @replied: signalled when a request completes
  * @group: name of the group
  * @netns: file of the node's network namespace, or NULL for the current one
  * @released: a released version of this program runs on another node
- * @node: NULL while the group does not run
+ * @node: library handle, or NULL while the group is stopped
  */
 struct replica {
 	pthread_mutex_t lock;
@@ -93,7 +93,7 @@ struct replica {
 	struct key keys[HISTORY_KEYS];
 };
 
-/* A request.  If it has @view, that gets @key as of the barrier. */
+/* A pending request.  For a read, @view receives the state of @key at the barrier's index. */
 struct call {
 	struct replica *replica;
 	const struct key *key;
@@ -213,7 +213,7 @@ static void node_run(struct replica *r)
 		poll(&readable, 1, -1);
 		pthread_mutex_lock(&r->lock);
 	}
-	/* The tests stop nodes and break disks.  Any other end is a fault of the library. */
+	/* The tests stop nodes and break disks.  Any other error is a bug in the library. */
 	if (error != -ECANCELED && error != -EIO)
 		die(raftko_why(r->node), -error);
 }
@@ -303,7 +303,7 @@ static void call_done(void *arg, const struct raftko_reply *reply)
 	pthread_cond_broadcast(&call->replica->replied);
 }
 
-/* @error is the return value of the request. */
+/* Wait for the reply.  @error is the return value of the call that submitted the request. */
 static enum raftko_outcome call_wait(struct call *call, int error)
 {
 	for (call->ended = false; !error && !call->ended;)
@@ -347,7 +347,7 @@ static enum raftko_outcome attempt(struct call *call, struct replica_session *se
 		q.session = session->id;
 		q.number = session->number;
 	} else if (!r->released && c->value % 2) {
-		/* So few clients would seldom make a packed entry by themselves. */
+		/* Add a filler, since so few clients would rarely produce a packed entry. */
 		raftko_propose(r->node, "filler", 6, NULL);
 	}
 	return call_wait(call, raftko_propose(r->node, c, sizeof(*c), &q));

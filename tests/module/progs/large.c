@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * large.c - commands of any size for the tests of the module, whose bytes follow
- * from their name, so that whoever reads them can tell whether they are right.
+ * large.c - proposes and verifies commands of any size.  A command's bytes are derived from its
+ * name, so a reader can check them.
  *
  *   module-large propose GROUP PREFIX COUNT SIZE
- *	PREFIX-1 to PREFIX-COUNT, one after the other, each waited for
+ *	proposes PREFIX-1 to PREFIX-COUNT, and waits for each in turn
  *   module-large list GROUP
- *	the commands in the log: their names and sizes, or what is wrong
+ *	prints the name, or "damaged", and the size of each command in the log
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -34,7 +34,7 @@ static int attach(const char *group, int flags)
 	return fd;
 }
 
-/* "NAME " and what a generator makes of it, @size bytes. */
+/* Fill @size bytes with "NAME " and pseudo-random data seeded by the name. */
 static void fill(unsigned char *buf, const char *name, size_t size)
 {
 	size_t len = (size_t)snprintf((char *)buf, size, "%s ", name), i;
@@ -72,7 +72,7 @@ static int do_propose(char **argv)
 	return 0;
 }
 
-/* The name of a command that is as it was made, else NULL. */
+/* Returns the command's name if the command is intact, otherwise NULL. */
 static const char *judge(const unsigned char *buf, size_t len)
 {
 	static char name[64];

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * outsider.c - what somebody can do who reaches the port of a group and does not have its
- * key, for the tests of the module.
+ * outsider.c - simulates an attacker who can reach a group's port but does not have its key.
  *
  *   module-outsider forge ADDRESS PORT GROUP NODE MEMBER KEY
- *	sends NODE one of each message that did harm to a group without a key: plain ones, and
- *	some that name the key with the id KEY; from MEMBER and from a stranger.  Prints how
- *	many, and how many answers came
+ *	sends NODE every kind of message that can harm a keyless group, both plain and
+ *	sealed under the key id KEY, posing as MEMBER, NODE and a non-member.  Prints
+ *	the numbers of datagrams sent and of replies
  *   module-outsider record IFACE PORT FILE
- *	writes the UDP packets to PORT that pass IFACE to FILE until SIGTERM; prints how many
+ *	captures UDP packets for PORT on IFACE into FILE until SIGTERM; prints their count
  *   module-outsider play FILE ADDRESS PORT
- *	sends them again; prints how many
+ *	replays the captured packets; prints their count
  */
 #include <arpa/inet.h>
 #include <linux/if_packet.h>
@@ -30,7 +29,7 @@
 #include "format/wire.h"
 
 #define STRANGER	99
-#define PAUSE_NS	100000		/* between packets: none may be lost in a queue */
+#define PAUSE_NS	100000		/* packet gap, so that no queue overflows */
 
 static volatile sig_atomic_t over;
 
@@ -64,7 +63,7 @@ static void put(int fd, const void *buf, size_t len)
 	nanosleep(&pause, NULL);
 }
 
-/* Part @i of a message, plain and sealed; returns 2. */
+/* Send fragment @i of a message, once plain and once sealed.  Returns the datagram count, 2. */
 static u32 put_both(int fd, struct raft_frag_msg *m, u32 i, bool poll, u32 key)
 {
 	/* The id can be seen on the wire, the secret cannot. */
@@ -83,7 +82,7 @@ static u32 put_both(int fd, struct raft_frag_msg *m, u32 i, bool poll, u32 key)
 	return 2;
 }
 
-/* A message, plain and sealed; returns 2. */
+/* Send a message, once plain and once sealed.  Returns the datagram count, 2. */
 static u32 forge(int fd, u64 group, const struct raft_msg *m,
 		 const struct raft_entry *e, const void *command, u32 key)
 {
@@ -102,7 +101,7 @@ static u32 forge(int fd, u64 group, const struct raft_msg *m,
 	return put_both(fd, &whole, 0, false, key);
 }
 
-/* It asks to become a voter, and gets the whole log then. */
+/* Forge a request to join as a voter, which would give the sender the whole log. */
 static u32 forge_join(int fd, u64 group, u32 from, u32 key)
 {
 	const struct raft_change c = {
@@ -121,7 +120,7 @@ static u32 forge_join(int fd, u64 group, u32 from, u32 key)
 	return forge(fd, group, &m, &e, bytes, key);
 }
 
-/* Late parts of messages of 1 MiB: each takes as much memory, and asks for an answer. */
+/* Send late fragments of 1 MiB messages.  Each would allocate 1 MiB and trigger a reply. */
 static u32 forge_long(int fd, u64 group, u32 from, u32 to, u32 key)
 {
 	static const u8 bytes[RAFT_MAX_MSG_BYTES];
@@ -136,7 +135,7 @@ static u32 forge_long(int fd, u64 group, u32 from, u32 to, u32 key)
 	return n;
 }
 
-/* From @from to @to: each of these ended a group, locked a member out, or was a command. */
+/* In a keyless group, these messages can stop the group, lock out a member or inject a command. */
 static u32 forge_all(int fd, u64 group, u32 from, u32 to, u32 key)
 {
 	const struct raft_entry command = {
@@ -191,7 +190,7 @@ static int forge_main(char **argv)
 	return 0;
 }
 
-/* The data of a UDP packet to @port in an IPv4 packet; 0: it is something else. */
+/* Find the UDP payload of an IPv4 packet for @port.  Returns its length, or 0 for other packets. */
 static u16 udp_data(const u8 *packet, size_t len, u16 port, const u8 **data)
 {
 	size_t head = (packet[0] & 15) * 4u;
@@ -227,7 +226,7 @@ static int record_main(char **argv)
 	while (!over) {
 		got = recv(fd, packet, sizeof(packet), 0);
 		len = got > 0 ? udp_data(packet, (size_t)got, (u16)atoi(argv[3]), &data) : 0;
-		/* Several that left in one call are one here: they cannot be sent again so. */
+		/* Skip GSO batches: they are captured as one packet, too large to replay. */
 		if (!len || len > RAFT_DATAGRAM_MAX)
 			continue;
 		fwrite(&len, sizeof(len), 1, f);

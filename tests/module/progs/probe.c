@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * probe.c - what the tests of the module do to /dev/raft and sysfs that a shell
- * cannot: read with a given buffer, seek, poll, listen to uevents, wait for many
- * read barriers at once, propose without waiting.
+ * probe.c - operations on /dev/raft and sysfs that a test cannot do from the shell: read with a
+ * given buffer size, seek, poll, listen to uevents, wait for many read barriers at once, propose
+ * without waiting.
  *
- * Says what was wrong on stderr and exits with 1; changes nothing but the log.
+ * A failed check prints a message on stderr and exits with 1.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -51,7 +51,7 @@ int attach(const char *group, int flags)
 	return fd;
 }
 
-/* One record after the other, checked as <linux/raft.h> says; texts to stdout. */
+/* Check the records in @buf against <linux/raft.h>, print their commands, and return the count. */
 static size_t records_print(const char *buf, size_t len, uint64_t *last)
 {
 	struct raft_record rec;
@@ -91,7 +91,7 @@ static int do_read(char **argv)
 	return 0;
 }
 
-/* read-errors GROUP: buffers that are too small, and a bad address */
+/* read-errors GROUP: read() fails on buffers that are too small, and on a bad address */
 static int do_read_errors(char **argv)
 {
 	int fd = attach(argv[0], O_RDONLY);
@@ -100,7 +100,7 @@ static int do_read_errors(char **argv)
 
 	CHECK(read(fd, buf, 8) == -1 && errno == EINVAL);
 	CHECK(read(fd, buf, sizeof(struct raft_record)) == -1 && errno == EINVAL);
-	/* Not read(2): the compiler knows that 8 is no buffer. */
+	/* Use syscall(), because the compiler would reject the address 8 in read(). */
 	CHECK(syscall(SYS_read, fd, 8, 4096) == -1 && errno == EFAULT);
 	/* A failed read has not moved the cursor. */
 	n = read(fd, first, sizeof(first));
@@ -110,7 +110,7 @@ static int do_read_errors(char **argv)
 	return 0;
 }
 
-/* seek GROUP: a log with at least 20 commands */
+/* seek GROUP: check lseek(); the log must have at least 20 commands */
 static int do_seek(char **argv)
 {
 	int fd = attach(argv[0], O_RDONLY | O_NONBLOCK);
@@ -136,7 +136,7 @@ static int do_seek(char **argv)
 	return 0;
 }
 
-/* poll-in GROUP MS: nothing to read before, a record after */
+/* poll-in GROUP MS: nothing is readable at first, and a record must arrive within MS */
 static int do_poll_in(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR);
@@ -150,7 +150,7 @@ static int do_poll_in(char **argv)
 	return 0;
 }
 
-/* poll-err GROUP MS: until the group stops */
+/* poll-err GROUP MS: wait for POLLERR, which means that the group has stopped */
 static int do_poll_err(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR);
@@ -161,7 +161,7 @@ static int do_poll_err(char **argv)
 	return 0;
 }
 
-/* poll-sysfs FILE MS: until the attribute is notified */
+/* poll-sysfs FILE MS: wait for a notification on the sysfs attribute */
 static int do_poll_sysfs(char **argv)
 {
 	struct pollfd p = { .events = POLLPRI };
@@ -174,7 +174,7 @@ static int do_poll_sysfs(char **argv)
 	return 0;
 }
 
-/* uevents: those of this network namespace, a line for each word, until killed */
+/* uevents: print the uevents of this network namespace, one field per line, until killed */
 __attribute__((noreturn)) static int do_uevents(char **argv)
 {
 	struct sockaddr_nl nl = { .nl_family = AF_NETLINK, .nl_groups = 1 };
@@ -194,7 +194,7 @@ __attribute__((noreturn)) static int do_uevents(char **argv)
 	}
 }
 
-/* follow GROUP: its leader, and again after each change, until killed */
+/* follow GROUP: print the leader now and after each change, until killed */
 __attribute__((noreturn)) static int do_follow(char **argv)
 {
 	int fd = attach(argv[0], O_RDONLY);
@@ -223,7 +223,7 @@ static int do_bind(char **argv)
 	return 0;
 }
 
-/* What the readers of barriers share. */
+/* State shared by the threads of do_barrier(). */
 static struct {
 	int fd;
 	uint32_t flags;
@@ -239,12 +239,12 @@ static void *reader(void *arg)
 	pthread_barrier_wait(&readers.begin);
 	CHECK(raft_ioc_read(readers.fd, readers.flags, 0, &index) == 0);
 	CHECK(index >= readers.floor);
-	/* What the barrier promised can be read. */
+	/* After the barrier, the entries up to FLOOR must be readable. */
 	CHECK(lseek(readers.fd, 0, SEEK_END) > (off_t)readers.floor);
 	return NULL;
 }
 
-/* barrier GROUP THREADS FLOOR FLAGS: all at once, and none answers below FLOOR */
+/* barrier GROUP THREADS FLOOR FLAGS: run concurrent barriers; each index must be at least FLOOR */
 static int do_barrier(char **argv)
 {
 	unsigned long i, n = strtoul(argv[1], NULL, 0);
@@ -264,7 +264,7 @@ static int do_barrier(char **argv)
 	return 0;
 }
 
-/* PREFIX-N, and dots up to @size bytes; 0: none. */
+/* Build the command PREFIX-N, padded with dots to @size bytes.  Returns its length. */
 static size_t command_make(char *buf, const char *prefix, unsigned long n,
 			   size_t size)
 {
@@ -277,10 +277,7 @@ static size_t command_make(char *buf, const char *prefix, unsigned long n,
 	return size;
 }
 
-/*
- * fill GROUP PREFIX SIZE: commands that nobody waits for, until there is no room;
- * prints how many were taken
- */
+/* fill GROUP PREFIX SIZE: propose without waiting until EAGAIN; print the number accepted */
 static int do_fill(char **argv)
 {
 	static char buf[RAFT_COMMAND_MAX];
@@ -296,7 +293,7 @@ static int do_fill(char **argv)
 				       RAFT_PROPOSE_NOWAIT, 0, &r);
 	} while (!ret && n < 1000000);
 	CHECK(ret == -EAGAIN);
-	/* The others who do not want to wait hear the same. */
+	/* A non-blocking write() and poll() must also report that there is no room. */
 	CHECK(fcntl(fd, F_SETFL, O_NONBLOCK) == 0);
 	CHECK(write(fd, buf, len) == -1 && errno == EAGAIN);
 	CHECK(poll(&p, 1, 0) == 0);
@@ -304,7 +301,7 @@ static int do_fill(char **argv)
 	return 0;
 }
 
-/* stream GROUP PREFIX COUNT: each waits for room, only the last one for its commit */
+/* stream GROUP PREFIX COUNT: propose as room allows, and wait only for the last commit */
 static int do_stream(char **argv)
 {
 	static char buf[RAFT_COMMAND_MAX];
@@ -325,7 +322,7 @@ static int do_stream(char **argv)
 	return 0;
 }
 
-/* boot-ends GROUP: nobody can say what became of a command when its boot has ended */
+/* boot-ends GROUP: waiting for a command fails with ECANCELED once the node has a new boot */
 static int do_boot_ends(char **argv)
 {
 	int fd = attach(argv[0], O_WRONLY), other = attach(argv[0], O_WRONLY);
@@ -338,7 +335,7 @@ static int do_boot_ends(char **argv)
 	fflush(stdout);
 	CHECK(raft_ioc_wait(fd, RAFT_WAIT_SERIAL, r.serial, RAFT_WAIT_FOREVER,
 			    &w) == -ECANCELED);
-	/* The new boot has applied its own first proposal, and the wait is repeated. */
+	/* The wait must still fail after the new boot has applied its own serial 1. */
 	CHECK(!raft_ioc_wait(other, RAFT_WAIT_SERIAL, 1, RAFT_WAIT_FOREVER, &w));
 	CHECK(raft_ioc_wait(fd, RAFT_WAIT_SERIAL, r.serial, RAFT_WAIT_FOREVER,
 			    &w) == -ECANCELED);
@@ -348,8 +345,8 @@ static int do_boot_ends(char **argv)
 }
 
 /*
- * stream-batch GROUP PREFIX COUNT BATCH SIZE: waits for each batch; who is told that
- * it is unknown, or was refused, ends with 1
+ * stream-batch GROUP PREFIX COUNT BATCH SIZE: propose in batches, and wait for each batch.  Exits
+ * with 1 if a command is refused or its outcome is unknown.
  */
 static int do_stream_batch(char **argv)
 {
@@ -382,8 +379,8 @@ static int do_stream_batch(char **argv)
 }
 
 /*
- * part-batch GROUP PREFIX N SIZE: not waiting for room; prints how many of the batch
- * were taken, all of which are committed
+ * part-batch GROUP PREFIX N SIZE: propose a batch without waiting for room.  Prints the number of
+ * accepted commands, which must all commit, and the error of the rest.
  */
 static int do_part_batch(char **argv)
 {
@@ -412,7 +409,7 @@ static int do_part_batch(char **argv)
 	return 0;
 }
 
-/* late-batch GROUP PREFIX N MS: nobody can commit it: all of it is unknown */
+/* late-batch GROUP PREFIX N MS: if a batch cannot commit, all its commands must time out */
 static int do_late_batch(char **argv)
 {
 	unsigned int n = strtoul(argv[2], NULL, 0), i;
@@ -433,7 +430,10 @@ static int do_late_batch(char **argv)
 	return 0;
 }
 
-/* torn-batches GROUP N: of each batch a byte is accepted and not decided, and 1 MiB is refused */
+/*
+ * torn-batches GROUP N: propose N batches that time out when only partly accepted.  The 1-byte
+ * command is accepted but stays undecided, and the 1 MiB command is refused.
+ */
 static int do_torn_batches(char **argv)
 {
 	static char buf[RAFT_COMMAND_MAX];
@@ -456,7 +456,7 @@ static void alarm_came(int sig)
 	alarms++;
 }
 
-/* write-signals GROUP TEXT: signals come while there is no room, and while it waits */
+/* write-signals GROUP TEXT: signals must not abort a write() that waits for room or its commit */
 static int do_write_signals(char **argv)
 {
 	const struct itimerval often = { { 0, 5000 }, { 0, 5000 } };
@@ -464,7 +464,7 @@ static int do_write_signals(char **argv)
 	ssize_t len = strlen(argv[1]);
 	int fd = attach(argv[0], O_WRONLY);
 
-	/* No SA_RESTART: a write that a signal ends would show. */
+	/* Without SA_RESTART, an interrupted write would fail visibly. */
 	CHECK(!sigaction(SIGALRM, &sa, NULL));
 	CHECK(!setitimer(ITIMER_REAL, &often, NULL));
 	CHECK(write(fd, argv[1], len) == len);
@@ -472,7 +472,7 @@ static int do_write_signals(char **argv)
 	return 0;
 }
 
-/* poll-out GROUP MS: no room at first; says so, and waits for some */
+/* poll-out GROUP MS: check that there is no room, print "waits", and wait for POLLOUT */
 static int do_poll_out(char **argv)
 {
 	struct pollfd p = { .fd = attach(argv[0], O_RDWR), .events = POLLOUT };
@@ -491,7 +491,7 @@ static int do_unfit(char **argv)
 	return pause();
 }
 
-/* writable GROUP: there is room now */
+/* writable GROUP: poll() must report POLLOUT at once */
 static int do_writable(char **argv)
 {
 	struct pollfd p = { .fd = attach(argv[0], O_RDWR), .events = POLLOUT };
@@ -500,7 +500,7 @@ static int do_writable(char **argv)
 	return 0;
 }
 
-/* overtaken GROUP: a snapshot while others read: EPIPE once, then a record of it */
+/* overtaken GROUP: a reader overtaken by compaction gets EPIPE once, then a snapshot record */
 static int do_overtaken(char **argv)
 {
 	int slow = attach(argv[0], O_RDWR | O_NONBLOCK), old, null;
@@ -514,11 +514,11 @@ static int do_overtaken(char **argv)
 	old = attach(argv[0], O_RDONLY | O_NONBLOCK);
 	null = memfd_create("empty", 0);
 	CHECK(null >= 0);
-	/* One has read a record, the other one has not. */
+	/* The file "slow" starts reading before the snapshot, and "old" does not. */
 	n = read(slow, buf, 64);
 	CHECK(n > (ssize_t)sizeof(rec));
 	CHECK(!raft_ioc_status(slow, &st, NULL));
-	/* Not with itself, and not with the device. */
+	/* /dev/raft cannot be the source, and a read-only file cannot take a snapshot. */
 	CHECK(raft_ioc_snapshot(slow, slow, st.applied, 0, &bytes) == -EINVAL);
 	CHECK(raft_ioc_snapshot(old, null, st.applied, 0, &bytes) == -EBADF);
 	CHECK(!raft_ioc_snapshot(slow, null, st.applied, 0, &bytes) && !bytes);
@@ -529,7 +529,7 @@ static int do_overtaken(char **argv)
 	CHECK(!rec.len && !rec.serial && rec.term);
 	CHECK(read(slow, buf, sizeof(buf)) == -1 && errno == EAGAIN);
 	CHECK(lseek(slow, 0, SEEK_CUR) == (off_t)st.applied + 1);
-	/* Who begins, or seeks there, was not overtaken. */
+	/* No EPIPE on a first read, or after a seek into the compacted range. */
 	CHECK(read(old, buf, sizeof(buf)) == sizeof(rec));
 	CHECK(lseek(old, 2, SEEK_SET) == 2);
 	CHECK(read(old, buf, sizeof(buf)) == sizeof(rec));
@@ -541,7 +541,7 @@ static int do_overtaken(char **argv)
 	return 0;
 }
 
-/* looks-back GROUP: a snapshot that is damaged is found out, also with reads at 0 in between */
+/* looks-back GROUP: snapshot corruption is detected even if the reader keeps rereading offset 0 */
 static int do_looks_back(char **argv)
 {
 	struct raft_ioc_snapshot_open snap;
@@ -556,7 +556,7 @@ static int do_looks_back(char **argv)
 	return 0;
 }
 
-/* kept-open GROUP: one that is open is not overwritten */
+/* kept-open GROUP: an open snapshot is not overwritten */
 static int do_kept_open(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), from;
@@ -579,7 +579,7 @@ static int do_kept_open(char **argv)
 	CHECK(read(snap.fd, buf, sizeof(buf)) == 2 && !memcmp(buf, "st", 2));
 	close(snap.fd);
 	CHECK(!raft_ioc_snapshot(fd, from, st.applied, 0, &bytes));
-	/* One that is open when the group stops. */
+	/* An open snapshot becomes unreadable when the group stops. */
 	CHECK(!raft_ioc_snapshot_open(fd, &snap));
 	CHECK(!raft_ioc_stop(fd, argv[0]));
 	CHECK(read(snap.fd, buf, sizeof(buf)) == -1 && errno == ECANCELED);
@@ -588,7 +588,7 @@ static int do_kept_open(char **argv)
 	return 0;
 }
 
-/* One more command, and a snapshot of all that is applied. */
+/* Propose one more command, then take a snapshot at the applied index. */
 static int take_next(int fd, int from)
 {
 	struct raft_ioc_status st;
@@ -599,7 +599,7 @@ static int take_next(int fd, int from)
 	return raft_ioc_snapshot(fd, from, st.applied, 0, &bytes);
 }
 
-/* kept-full GROUP: one that is open is overwritten when the log runs out of room */
+/* kept-full GROUP: an open snapshot is overwritten when the log runs out of room */
 static int do_kept_full(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), from = memfd_create("state", 0);
@@ -621,7 +621,7 @@ static int do_kept_full(char **argv)
 	} while (st.log_room > st.log_size / 4);
 	CHECK(!take_next(fd, from));
 	CHECK(pread(snap.fd, buf, sizeof(buf), 0) == -1 && errno == ESTALE);
-	/* Nobody waits for it any more, though it is open and there is room. */
+	/* The stale file is still open, but blocks no snapshot even though the log has room. */
 	CHECK(!take_next(fd, from));
 	CHECK(!take_next(fd, from));
 	close(snap.fd);
@@ -645,7 +645,7 @@ static int do_asked(char **argv)
 	return 0;
 }
 
-/* applied GROUP: the state machine has come as far as the log */
+/* applied GROUP: report that the state machine has caught up with the log */
 static int do_applied(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), ret;
@@ -658,7 +658,7 @@ static int do_applied(char **argv)
 	return !!ret;
 }
 
-/* Does the thread @tid of ours wait for a disk? */
+/* Is our thread @tid in uninterruptible sleep, waiting for the disk? */
 static bool waits_for_disk(pid_t tid)
 {
 	char path[64], state = 0;
@@ -682,7 +682,7 @@ static void *old_reader(void *fd)
 	return NULL;
 }
 
-/* beside GROUP: prints "free" if others use a descriptor while a reader waits for the disk */
+/* beside GROUP: print "free" if a descriptor stays usable while a read() waits for the disk */
 static int do_beside(char **argv)
 {
 	struct pollfd p = { .fd = attach(argv[0], O_RDWR), .events = POLLIN };

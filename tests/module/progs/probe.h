@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * probe.h - what the parts of module-probe share.
+ * probe.h - declarations shared by the files of module-probe.
  */
 #ifndef _PROBE_H
 #define _PROBE_H
@@ -9,9 +9,9 @@
 
 #define CHECK(cond) check(cond, #cond, __LINE__)
 
-/* Ends the program with 1 if it is not so. */
+/* Print a message and exit with 1 unless @ok. */
 void check(bool ok, const char *what, int line);
-/* An open /dev/raft that speaks to @group. */
+/* Open /dev/raft and attach it to @group, or exit. */
 int attach(const char *group, int flags);
 
 int probe_fence(char **argv);

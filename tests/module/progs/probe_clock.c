@@ -10,7 +10,7 @@
 #include "../../../tools/lib/ioc.h"
 #include "probe.h"
 
-/* Bounds of a moment, in ns of CLOCK_MONOTONIC_RAW.  A slow machine only widens them. */
+/* Bounds on a point in time, in ns of CLOCK_MONOTONIC_RAW.  A slow machine only widens them. */
 struct moment {
 	uint64_t earliest;
 	uint64_t latest;
@@ -40,7 +40,7 @@ static void set_clock_rate(long percent)
 	CHECK(adjtimex(&tx) >= 0);
 }
 
-/* slow-clock GROUP: at its leader, which has a long lease that no follower renews */
+/* slow-clock GROUP: run on the leader, which needs a long lease that no follower renews */
 int probe_slow_clock(char **argv)
 {
 	int fd = attach(argv[0], O_RDONLY);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * probe_fence.c - RAFT_IOC_FENCE answers as raft.h says.
+ * probe_fence.c - checks that RAFT_IOC_FENCE behaves as raft.h documents.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,7 +23,7 @@ static void wrong_arguments(int fd, uint64_t term)
 		CHECK(ioctl(fd, RAFT_IOC_FENCE, &f) && errno == EINVAL);
 }
 
-/* fence GROUP: at its leader; leaves the fence disarmed */
+/* fence GROUP: run on the leader; leaves the fence disarmed */
 int probe_fence(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), reader = attach(argv[0], O_RDONLY);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * probe_gate.c - RAFT_IOC_GATE and RAFT_IOC_FIT answer as raft.h says.
+ * probe_gate.c - checks that RAFT_IOC_GATE and RAFT_IOC_FIT behave as raft.h documents.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -39,7 +39,7 @@ static void wrong_gates(int fd, const struct raft_ioc_gate *good, const struct r
 	CHECK(raft_ioc_gate(fd, &bad[10]) == -EADDRINUSE);
 }
 
-/* gate GROUP OTHER: on the leader of both groups */
+/* gate GROUP OTHER: run on the leader of both groups */
 int probe_gate(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), other = attach(argv[1], O_RDWR);
@@ -84,7 +84,7 @@ static bool becomes(int fd, uint32_t flags)
 	return false;
 }
 
-/* fit GROUP: on its only node */
+/* fit GROUP: run in a single-node group */
 int probe_fit(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), second = attach(argv[0], O_RDWR);

@@ -55,7 +55,7 @@ static bool goes_on(void)
 	return committed < 3 * limit;
 }
 
-/* A call that began at @since has committed @bytes. */
+/* Account for a call that committed @bytes.  @since is the total committed when it began. */
 static void count_call(struct team *team, long since, long bytes)
 {
 	pthread_mutex_lock(&lock);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sniff.c - what the datagrams on an interface look like to who sees them pass.
+ * sniff.c - captures the module's traffic on an interface, and prints packet statistics.
  *
  *   module-sniff IFACE PORT
  *	counts IP packets of UDP port PORT until SIGTERM, then prints
- *	"packets N fragments N largest BYTES df N datagrams N": those that are
- *	parts of a packet that IP has cut, the longest one with its IP header,
- *	those that forbid to be cut (all of IPv6), the module's datagrams in them
+ *	"packets N fragments N largest BYTES df N datagrams N": all packets,
+ *	IP fragments, the largest packet including its IP header, packets with
+ *	Don't Fragment (implied by IPv6), and the module's datagrams in the packets
  *
- * Fragments have no port but in the first one: each of UDP counts.
+ * Only the first IP fragment has a port number, so all UDP fragments are counted.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * stamp.c - a log or a snapshot of another version, for the tests of the module.
+ * stamp.c - makes a log or snapshot file look as if another version had written it.
  *
  *   module-stamp FILE OFFSET VALUE
- *	writes 32 bits into both copies of its head, and mends their checksums
+ *	writes 32 bits into both copies of the header, and fixes their checksums
  *
- * The superblock of a log and the head of a snapshot's file have both copies, version,
- * features and checksum at the same places.
+ * A log's superblock and a snapshot file's header use the same offsets for their two copies, and
+ * for the version, features and checksum.
  */
 #include <fcntl.h>
 #include <stdio.h>

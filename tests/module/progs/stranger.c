@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * stranger.c - a node that is no member speaks to one, for the tests of the module.
+ * stranger.c - measures how much traffic a non-member can make a node send.
  *
  *   module-stranger ADDRESS PORT GROUP NODE
- *	sends a packet with the last parts of 21 long messages that never were, then a
+ *	sends a packet with the last fragments of 21 nonexistent long messages, then a
  *	heartbeat of an old term, which is always answered; prints how many bytes came
  *	before that answer
  *
- * What is answered to a made-up sender goes to somebody else.  Messages are answered in their
- * order, so nothing has to be waited for.
+ * Replies to a spoofed sender would hit a third party.  The node replies in order, so the reply to
+ * the heartbeat marks the end, and no delay is needed.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -38,7 +38,7 @@ static void put(struct raft_frag_packet *packet, const struct raft_frag_msg *m,
 
 static void parts(struct raft_frag_packet *packet, u64 group, u32 to)
 {
-	/* The last part has one byte. */
+	/* The last fragment has one byte. */
 	static u8 bytes[800 * RAFT_FRAG_DATA + 1];
 	struct raft_frag_msg m = {
 		.frag_size = RAFT_FRAG_DATA,
@@ -72,7 +72,7 @@ static void heartbeat(struct raft_frag_packet *packet, u64 group, u32 to)
 	put(packet, &f, 0, false);
 }
 
-/* Bytes of questions for missing parts before the first message. */
+/* Count the bytes of retransmission requests that arrive before the first message. */
 static long questions(int fd)
 {
 	u8 buf[RAFT_DATAGRAM_MAX];

@@ -39,7 +39,7 @@ int files[STRESS_FILES];
 static __thread unsigned int seed;
 static volatile sig_atomic_t stopping;
 static int epoll_set;
-static char *buffer;	/* An inaccessible page follows it. */
+static char *buffer;	/* followed by an inaccessible page */
 
 static struct {
 	atomic_ulong calls;
@@ -97,7 +97,7 @@ static int open_device(void)
 	return fd;
 }
 
-/* dup2() closes the file, and other threads never see the number with another meaning. */
+/* Replace the file with dup2(), so that other threads never see the descriptor closed or reused. */
 static void call_reopen(int fd)
 {
 	int next = open_device();
@@ -209,7 +209,7 @@ static pid_t start_worker(void)
 	return pid;
 }
 
-/* The timer outlives an execve(), so SIGALRM is a normal end too. */
+/* The timer survives execve(), so death by SIGALRM is normal too. */
 static void reap(int flags)
 {
 	int status;

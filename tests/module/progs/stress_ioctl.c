@@ -122,8 +122,8 @@ static void act_as_state_machine(int fd)
 }
 
 /*
- * These need privileges, and may then change the leader.  The voters stay, no other group is
- * stopped, and no fence is armed, because an armed fence is meant to panic after a kill.
+ * Privileged ioctls, which may change the leader.  They never change the voters, stop another group
+ * or arm a fence: an armed fence would panic the kernel when the worker is killed.
  */
 static void administer(int fd)
 {

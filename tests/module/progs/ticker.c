@@ -4,8 +4,9 @@
  *
  *	RAFT_TOKEN=N [TICK_MS=5] module-ticker FILE NODE
  *
- * It appends a line "CLOCK TOKEN NODE" every few milliseconds, until it is killed.  Sorted by the
- * clock, in ms, which all nodes of one machine share, the tokens of two that run at once mix.
+ * It appends a line "CLOCK TOKEN NODE" every few milliseconds, until it is killed.  CLOCK is in ms,
+ * and is shared by all nodes on one machine.  If two instances run at once, their tokens interleave
+ * when the lines are sorted by CLOCK.
  */
 #include <fcntl.h>
 #include <stdio.h>

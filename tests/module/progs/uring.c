@@ -41,7 +41,7 @@ static int dev;
 static const char *mode = "";
 static char dots[RAFT_COMMAND_MAX];
 
-/* Waits for a completion, and stores its result at its number in @results. */
+/* Wait for a completion, and store its result in @results, indexed by user_data. */
 static void complete(int *results)
 {
 	struct io_uring_cqe *cqe;
@@ -71,7 +71,9 @@ static void cancel(int fd, unsigned int expected)
 		errx(1, "%u writes were cancelled, not %u", call.count, expected);
 }
 
-/* The workers take writes in order, and an empty write fails at once. */
+/*
+ * Use an empty write as a barrier: io_uring's workers take writes in order, and it fails at once.
+ */
 static void await_workers(void)
 {
 	struct io_uring_sqe *sqe = io_uring_get_sqe(&ring);
@@ -181,7 +183,7 @@ static void flood(int count, int bytes)
 }
 
 /*
- * Lengths fall, so that each write is refused on its own.  They are too short for vmalloc(): this
+ * Lengths decrease, so each write is refused separately.  They are too short for vmalloc(): this
  * loop starves the worker that unmaps freed areas, and User-mode Linux would run out of mappings.
  */
 static void retry(int seconds)
