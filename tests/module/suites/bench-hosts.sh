@@ -27,7 +27,7 @@ boot() {
 	wait $!
 }
 
-# serve N DIR SSHD: a machine with raft.ko installed. All machines share one key for ssh.
+# serve N DIR SSHD: install raft.ko and start sshd on machine N. All machines share one ssh key.
 serve() {
 	ip addr add "10.77.0.$1/24" dev eth0
 	ip link set eth0 up

@@ -9,7 +9,7 @@ set -eu
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 
-# cost THREADS COMMITS: in this machine, a nanosecond is an instruction.
+# cost THREADS COMMITS: print the instructions per commit. In this VM, each takes one nanosecond.
 cost() {
 	local before after
 	read -r before _ <"/proc/$thread/schedstat"
@@ -18,7 +18,7 @@ cost() {
 	echo $(((after - before) / $2))
 }
 
-# The clock jumps while the guest waits for the host's files.
+# Copy the programs, because the clock jumps while the guest waits for the host's files.
 cp "$RAFT_TOOLS"/{raft-bench,module-crowd} /run
 ulimit -n 8192 -s 256
 lab_net_up 3

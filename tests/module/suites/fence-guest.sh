@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# fence-guest.sh STORY - runs in the guest of fence.sh. Node 1 is in the first network namespace,
-# and runs its service with a fence. A story that must end in a panic leaves the file "doomed".
+# fence-guest.sh STORY - runs one scenario in the guest of fence.sh. Node 1 is in the initial
+# network namespace, and runs its service with a fence. A scenario that must end in a panic creates
+# the file "doomed".
 # machine: um-sim --faults -t 600
 set -eu
 TMP=/run/t
@@ -28,7 +29,7 @@ keep() {
 	keeper=$!
 }
 
-# fenced: the service has come to node 1.
+# fenced: move the service to node 1, and check that the fence is armed.
 fenced() {
 	until_true ctl 1 transfer g 1 >/dev/null
 	starts
@@ -36,7 +37,7 @@ fenced() {
 	is "$(fence)" "$token" "the fence in sysfs"
 }
 
-# three: nodes, of which 1 and 2 have a keeper.
+# three: start three nodes, with keepers on nodes 1 and 2, and the service on node 1.
 three() {
 	cluster g 3 "Keys=$TMP/key"
 	keep
@@ -44,7 +45,7 @@ three() {
 	fenced
 }
 
-# moved: the service has gone to node 2, and the fence is disarmed.
+# moved: check that the service has moved to node 2, and that the fence is disarmed.
 moved() {
 	starts
 	is "$at $(fence)" "2 0" "the node of the service, and the fence"
@@ -123,12 +124,13 @@ story_again() {
 	doom
 	ctl 1 transfer g 3
 	until_true ctl 1 transfer g 1
-	# Else node 2 would ask for the lead.
+	# Otherwise the keeper on node 2 would request leadership.
 	ip netns pids n2 | xargs kill -KILL
 	sleep 20
 }
 
-# Others wait as long as the claim said, however long leases have become since.
+# Other nodes wait only as long as the claim announced, so the fence must fire by then, even if the
+# lease has been lengthened since.
 story_longer() {
 	local i
 	three

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# fence-vms.sh - raftctl lead --fence on three machines with Debian's kernel: the one that cannot
-# stop its service is gone before another one starts it. For check-long. TAP on stdout.
+# fence-vms.sh - raftctl lead --fence on three VMs with Debian's kernel. A machine that cannot stop
+# its service must panic before another machine starts it. For check-long. TAP on stdout.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../../tools/lab/lib.sh"
@@ -17,7 +17,7 @@ machine_trouble() { tap_fail "fence: $*" "$tmp"/vm?/keeper; exit 1; }
 . "$LAB/demo/machines.sh"
 trap 'machines_off; rm -rf "$tmp"' EXIT
 
-# starts NODE...: until the service writes at one of them, which is $at.
+# starts NODE...: wait until the service runs on one of the nodes, and set $at to that node.
 starts() {
 	local end=$((SECONDS + 300))
 	while [ $SECONDS -lt $end ]; do
@@ -44,7 +44,7 @@ ask "$first" "echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state &&
 	dmesg | grep -q 'stays awake while the fence is armed'"
 tap_pass "fence: the machine of the service refuses to suspend"
 
-# As use/failover.rst has an operator try it.
+# Trigger the fence with the test that use/failover.rst suggests to operators.
 send "$first" "pkill -STOP raftctl; ctl $first transfer demo"
 starts $((first % 3 + 1)) $(((first + 1) % 3 + 1))
 written=$(stat -c %s "$tmp/vm$first/ticks")

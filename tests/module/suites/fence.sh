@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# fence.sh - raftctl lead --fence: the kernel panics before a second service starts, and only if
-# the first one cannot be stopped. Each story of fence-guest.sh has a machine of its own. Its time
-# is simulated, so a busy host fences nobody. TAP on stdout.
+# fence.sh - raftctl lead --fence: the kernel panics before a second instance of the service starts,
+# and only if the first cannot be stopped. Each scenario of fence-guest.sh boots its own machine.
+# Time is simulated, so a busy host cannot trigger the fence. TAP on stdout.
 set -eu
 cd "$(dirname "$0")/../../.."
 . tests/module/service.sh

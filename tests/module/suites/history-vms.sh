@@ -1,25 +1,24 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# history-vms.sh [NODES] - the histories of history.sh, but of virtual machines with one node
-# each (3): machines are switched off and boot again, freeze, stop, lose their network, and
-# members come and go. Above all a leader's machine that stood still must not give its old
-# state for the new one. TAP on stdout. For check-long.
+# history-vms.sh [NODES] - checks linearizability like history.sh, but with one VM per node (default
+# 3). Machines lose power and reboot, freeze, stop or lose their network, and members are removed
+# and added. Above all, a leader whose machine was paused must not serve stale reads. TAP on stdout.
+# For check-long.
 #
 #   [HISTORY_SECONDS=300] [SEED=N] [ONLY=t_NAME] history-vms.sh [NODES]
 #
-# A machine can stand still in two ways. Frozen (SIGSTOP for QEMU) its clocks have gone on
-# when it wakes, as after a suspend. Stopped (by QEMU's monitor, as for a snapshot or a
-# migration) its clocks stood still, too, CLOCK_BOOTTIME as well: no lease that trusts a
-# clock can end meanwhile, so nobody must use leases on machines that are stopped. Barriers
-# without a lease do not mind, whatever the clocks do.
+# A machine can be paused in two ways. If it is frozen (SIGSTOP to QEMU), its clocks advance, as in
+# a suspend. If it is stopped (by QEMU's monitor, as for a snapshot or a migration), all its clocks
+# stop too, even CLOCK_BOOTTIME. A lease cannot expire then, so leases are unsafe on such machines.
+# Barriers without a lease do not depend on clocks.
 #
-# A machine that goes on hears of the new leader within a millisecond or so, and there is
-# little time to be wrong in. So it is done again with its link pulled, so that nothing but
-# its clock can tell it; and a lease of a machine that was stopped must then be caught lying,
-# which shows that the others could be, and where the limit is.
+# A resumed machine hears from the new leader within about a millisecond, which leaves little time
+# for a stale read. So the tests are repeated with the link down, where the old leader has only its
+# clock. Lease reads on a stopped machine must then be caught as stale. That confirms the
+# limitation, and shows that the other tests can detect stale reads.
 #
-# The clock of the histories is the host's: "history tick" writes it to a file that all
-# machines read. Their own would not be the same.
+# The guests' clocks differ, so the histories use the host's clock: "history tick" writes it to a
+# file that all machines read.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../../tools/lab/lib.sh"
@@ -53,7 +52,7 @@ qemu() { kill "-$2" "$(cat "$tmp/vm$1/pid")"; }
 others() { printf '%s\n' "${NODES[@]}" | grep -vx "$1" | tr '\n' ' '; }
 addr() { echo "$1=10.77.0.$1:7000"; }
 
-# boot NODE...: and what a new life needs.
+# boot NODE...: boot the machines, and start their nodes.
 boot() {
 	local i
 	for i; do
@@ -61,16 +60,16 @@ boot() {
 		ln "$tmp/clock" "$tmp/vm$i/clock"
 	done
 	wait_ready "$@" || machine_trouble "boot"
-	# There is no compaction: room for all of it.
+	# There is no compaction, so the log must hold the whole run.
 	for i; do ask "$i" "modprobe sch_netem; raft_conf demo $n -s 96M; raft_up demo $i"; done
 }
 
 # --- Clients -----------------------------------------------------------------
 
-OPTIONS=()		# of history.c
+OPTIONS=()		# options for history.c
 MODEL=register
 
-# They never rest. On one slow processor they would leave no time for troubles.
+# The clients are niced, because on one slow CPU they would starve the fault injection.
 clients() { # clients NODE...
 	local i
 	for i; do
@@ -81,7 +80,7 @@ clients() { # clients NODE...
 	done
 }
 
-# keep NODE: what its clients saw so far; the last line may be torn.
+# keep NODE: save the node's history so far, without a torn last line, and the terms that it led.
 keep() {
 	local file=$tmp/vm$1/history
 	if [ -n "$(tail -c 1 "$file")" ]; then sed '$d' "$file"; else cat "$file"; fi >>"$tmp/seen"
@@ -109,8 +108,8 @@ clients_end() {
 	done
 }
 
-# judge NAME CODE [LEAST]: what judge.sh makes of it. A write that was noted, and of which
-# nothing is known but that, was on its way when its machine was switched off.
+# judge NAME CODE [LEAST]: judge.sh must exit with CODE. A write that has only its "#?" line was in
+# flight when its machine lost power, so its outcome is unknown.
 judge() {
 	local rc=0 twice
 	twice=$(sort -u "$tmp/leaders" | cut -d' ' -f1 | uniq -d)
@@ -130,7 +129,7 @@ judge() {
 	machine_trouble "$1: judge.sh says $rc, not $2; see $out/$1.history"
 }
 
-# --- Troubles: T_on NODE, T_off NODE -----------------------------------------
+# --- Faults: KIND_on NODE, KIND_off NODE -------------------------------------
 
 note() {
 	printf '# %s %s\n' "$(od -An -t u8 -N 8 "$tmp/clock" | tr -d ' ')" "$*" >>"$tmp/nemesis"
@@ -154,7 +153,7 @@ slow_off() { ask "$1" "tc qdisc del dev eth0 root"; }
 down_on() { ask "$1" "raft_down demo $1"; }
 down_off() { ask "$1" "raft_up demo $1"; }
 
-# order NODE ARGS...: to the leader, as far as NODE knows it; never mind what becomes of it.
+# order NODE ARGS...: run raftctl on the leader, or on NODE if it knows none. Ignores failures.
 order() {
 	local node=$1
 	shift
@@ -172,7 +171,7 @@ remove_off() { order "$(others "$1" | cut -d' ' -f1)" member add "$(addr "$1")";
 demote_on() { order "$1" member demote "$1"; }
 demote_off() { order "$1" member promote "$1"; }
 
-# One after the other; all is drawn before it happens, so that SEED gives the schedule.
+# Inject one fault. All random values are drawn first, so that SEED determines the schedule.
 trouble() { # trouble KIND...
 	local node kind role hold_ms
 	kind=$((RANDOM % $# + 1)) node=$((RANDOM % n + 1)) role=$((RANDOM % 2)) hold_ms=$((RANDOM % 5000 + 500))
@@ -188,7 +187,7 @@ trouble() { # trouble KIND...
 	"${kind}_off" "$node"
 }
 
-# All nodes have a vote.
+# Make every node a voter again.
 heal() {
 	local i
 	note heal
@@ -200,7 +199,7 @@ heal() {
 	done
 }
 
-# A group that has never lived before: a history begins with nothing.
+# Recreate the group, because a history must start from the empty state.
 fresh() {
 	local i
 	for i in "${NODES[@]}"; do ask "$i" "raft_down demo $i; rm -f /lab/raft/demo.*.log"; done
@@ -211,7 +210,7 @@ fresh() {
 	clients "${NODES[@]}"
 }
 
-# history_of NAME KIND...: trouble of these kinds for a while.
+# history_of NAME KIND...: inject these kinds of faults for a while, then check the history.
 history_of() {
 	local name=$1 end
 	shift
@@ -225,8 +224,8 @@ history_of() {
 
 link() { monitor "$1" "set_link n0 $2"; }
 
-# still HOW [pulled]: the leader's machine stands still, others lead and write; then it goes
-# on, for a while without its link if that is pulled.
+# still HOW [pulled]: pause the leader's machine until a new leader has committed writes, then
+# resume it. With "pulled", its link stays down for three more seconds.
 still() {
 	local old other how=${2:-}
 	fresh
@@ -272,7 +271,7 @@ t_freeze_pulled() {
 	tap_pass "a leader's machine is frozen and wakes up without its link: no stale read, by lease neither"
 }
 
-# The limit that is documented. No test of the module but of this one and of the clocks.
+# The documented limitation of leases. This tests the suite and the clocks, not the module.
 t_stop_lease() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 100)
 	still stop pulled

@@ -1,16 +1,17 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# history.sh [KERNEL] [FUNC...] - clients of all nodes of a group (history.c) while a nemesis works
-# on the nodes, all in namespaces of one machine; build/lincheck judges what the clients saw. Instead
-# of clients, t_service has a service of raftctl lead, whose judge is in service.sh. t_etcd_* have
-# clients of raft-etcd. TAP on stdout, and the histories in build/histories.
+# history.sh [KERNEL] [FUNC...] - runs clients (history.c) on all nodes of a group while a nemesis
+# injects faults, and checks their history with build/lincheck. The nodes are namespaces of one
+# machine. t_service runs a service under raftctl lead instead, with the checker in service.sh.
+# t_etcd_* run clients of raft-etcd. TAP on stdout; the histories go to build/histories.
 #
-#   HISTORY_SECONDS of trouble in each history      SEED of the nemesis and the clients
-#   TROUBLES of these kinds only, as "cut pause"
+#   HISTORY_SECONDS  how long to inject faults in each history
+#   SEED             random seed of the nemesis and the clients
+#   TROUBLES         inject only these kinds of faults, such as "cut pause"
 #
-# The nemesis draws from SEED in advance which trouble comes when and for how long; what it
-# meets, such as who leads then, is decided by the run. What it did is in the history, as comments
-# between the operations. um-sim suits only t_address*: the other clients never rest.
+# SEED determines the order and duration of the faults, but not the state that they hit, such as
+# which node leads. The faults are logged as comments in the history. um-sim suits only t_address*,
+# because the other clients are never idle.
 # machine: um --faults -m 2048 -t 20000 --ext4 2G -o build/histories -e HISTORY_SECONDS -e SEED -e TROUBLES
 set -u
 export HISTORY_SECONDS=${HISTORY_SECONDS:-60} SEED=${SEED:-$((RANDOM % 32768))}
@@ -36,10 +37,10 @@ only=("$@")
 
 # --- The clients -----------------------------------------------------------
 
-HISTORY=''	# the file
-CLIENTS=''	# the process
+HISTORY=''	# path of the history file
+CLIENTS=''	# PID of the client process
 
-# On the clock of the history.
+# Log an action of the nemesis, with a timestamp on the history's clock.
 note() {
 	local up
 	read -r up _ </proc/uptime
@@ -50,23 +51,23 @@ clients_start() { # clients_start NODES MODEL [OPTION...]
 	local n=$1 model=$2
 	shift 2
 	HISTORY=$LAB_OUT/$model-$n.history
-	# They never rest. On one slow processor they would leave the nemesis no time.
+	# The clients are never idle. Without nice, they would starve the nemesis on one slow CPU.
 	nice -n 19 "$RAFT_TOOLS/history" -n "$n" -s "$SEED" "$@" "$model" "$HISTORY" 2>"$TMP/clients" &
 	CLIENTS=$!
 	until_true test -s "$HISTORY" || fail "no clients"
 }
 
-# Fails if a node does not answer any more.
+# Stop the clients. Fails if a node does not answer their final reads.
 clients_end() {
 	kill "$CLIENTS" 2>/dev/null || :
 	wait "$CLIENTS" || fail "the clients: $(cat "$TMP/clients")"
 	[ ! -e "$TMP/nemesis" ] || cat "$TMP/nemesis" >>"$HISTORY"
 }
 
-# What is worth telling of the last test, too.
+# Print the summary of the last test as TAP comments.
 tell() { [ ! -s "$TMP/told" ] || sed 's/^/# /' "$TMP/told"; rm -f "$TMP/told"; }
 
-# judge CODE [LEAST]: what judge.sh makes of it.
+# judge CODE [LEAST]: check the history with judge.sh, which must exit with CODE.
 judge() {
 	local rc=0
 	"$TOP/tests/module/suites/judge.sh" "$HISTORY" "${2:-5}" >"$TMP/verdict" || rc=$?
@@ -75,10 +76,10 @@ judge() {
 	is $rc "$1" "verdict of judge.sh"
 }
 
-# ops NODE REGEX: how many of its clients are in the history, from the return on.
+# ops NODE REGEX: count NODE's operations in the history. REGEX starts at the RETURN field.
 ops() { grep -cE "^$1[0-9]{2} [0-9]+ $2" "$HISTORY" || :; }
 
-# more_ops N NODE REGEX: so many more.
+# more_ops N NODE REGEX: wait for N more matching operations.
 more_ops() {
 	local more=$1 before
 	shift
@@ -91,13 +92,13 @@ more_ops() {
 
 addr() { echo "$1=10.77.0.$1:7000"; }
 
-# peek NODE: what debugfs tells of it is in P, its directory in $peeked. No process is
-# needed, which takes its time in QEMU.
+# peek NODE: load the node's debugfs state into P, and set $peeked to its directory. Uses only
+# builtins, because starting a process is slow in QEMU.
 declare -A P=()
 peek() {
 	local text k v
 	for peeked in /sys/kernel/debug/raft/*-g; do
-		# All at once: it is another text each time it is read from the start.
+		# Read the file in one go, because each read from the start regenerates it.
 		text=''
 		{ IFS='' read -r -d '' text <"$peeked/progress"; } 2>/dev/null || :
 		P=()
@@ -107,7 +108,7 @@ peek() {
 	return 1
 }
 
-# leading: $leader, who leads in the highest term, 0 if nobody does.
+# leading: set $leader to the leader with the highest term, or to 0 if there is none.
 leading() {
 	local i best=0
 	leader=0
@@ -117,7 +118,7 @@ leading() {
 	done
 }
 
-# A node that once was blank is started blank again: its members are in its log.
+# Write a blank node's configuration. It also serves for restarts: the log then has the members.
 blank() {
 	mkdir -p "$RAFT_DIR/n$1"
 	cat >"$RAFT_DIR/n$1/g.conf" <<-CONF
@@ -139,21 +140,21 @@ up_once() {
 up() { until_true up_once "$1" || fail "node $1 does not start: $(cat "$TMP/up.$1")"; }
 down() { ctl "$1" down g 2>/dev/null || :; }
 
-# inject NODE WORD...: to the fault hooks of a node, if it runs.
+# inject NODE WORD...: write a command to the node's fault hooks, if the node is running.
 inject() {
 	peek "$1" || return 0
 	tried "$2" inject_word "${@:2}" || :
 }
 inject_word() { echo "$*" >"$peeked/fault"; }
 
-# tried NAME CMD...: it may fail at a node in trouble, but not each time: see worked.
+# tried NAME CMD...: run CMD, and record the outcome for worked(). Faults may make it fail at times.
 tried() {
 	if "${@:2}"; then echo "$1" >>"$TMP/worked"; else
 		echo "$1" >>"$TMP/failed"
 		return 1
 	fi
 }
-# worked: nothing that was tried three times has always failed.
+# worked: fail if an action was tried at least three times and never succeeded.
 worked() {
 	local never
 	touch "$TMP/worked" "$TMP/failed"
@@ -161,7 +162,7 @@ worked() {
 	is "$never" "" "troubles that never came about"
 }
 
-# order WORD...: to the leader, or any node; with a limit, for it may be lost.
+# order WORD...: run raftctl on the leader, or else on node 1. The timeout covers lost requests.
 order_limit=4
 order() { tried order order_now "$@"; }
 order_now() {
@@ -170,7 +171,7 @@ order_now() {
 		"$RAFT_TOOLS/raftctl" "$@" -g g >/dev/null 2>>"$TMP/orders"
 }
 
-# --- The troubles: T_on NODE OTHER, T_off NODE OTHER ------------------------
+# --- Faults: KIND_on NODE OTHER, KIND_off NODE OTHER ------------------------
 
 down_on() { down "$1"; }
 down_off() { up "$1"; }
@@ -185,7 +186,7 @@ torn_off() { up "$1"; }
 black_on() { local i; for i in $nodes_all; do inject "$i" crash; done; for i in $nodes_all; do down "$i"; done; }
 black_off() { local i; for i in $nodes_all; do up "$i"; done; }
 
-# As with a machine, its processes are gone, too.
+# Delete the node's namespace and kill its processes, as if its machine had died.
 netns_on() {
 	ip netns pids "n$1" | xargs -r kill -KILL || :
 	ip netns del "n$1"
@@ -204,7 +205,7 @@ netns_off() {
 cut_on() { ip -n labbr link set "v$1" down; }
 cut_off() { ip -n labbr link set "v$1" up; }
 
-# It hears and does not speak; it speaks and does not hear.
+# One-way partitions: a mute node cannot send, and a deaf node cannot receive.
 mute_on() { ns "$1" tc qdisc replace dev eth0 root netem loss 100%; }
 mute_off() { ns "$1" tc qdisc del dev eth0 root; }
 deaf_on() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem loss 100%; }
@@ -216,7 +217,7 @@ slow_off() { mute_off "$1"; }
 pause_on() { inject "$1" pause; }
 pause_off() { inject "$1" resume; }
 
-# It wakes up, and has yet to hear what happened meanwhile.
+# Pause and partition the node. It resumes before the partition heals, so its state is stale.
 swoon_on() { cut_on "$1"; inject "$1" pause; }
 swoon_off() { inject "$1" resume; nap 300; cut_off "$1"; }
 
@@ -235,7 +236,7 @@ transfer_off() { order transfer || :; }
 demote_on() { order member demote "$1" || :; }
 demote_off() { order member promote "$1" || :; }
 
-# Its disk is lost, too. Only if the others surely do without it.
+# Replace a node and wipe its disk, but only after its removal from the group has succeeded.
 replace_on() {
 	order member remove "$1" || return 0
 	note "node $1 is removed, and its log"
@@ -246,7 +247,7 @@ replace_on() {
 }
 replace_off() { order member add "$(addr "$1")" || :; }
 
-# Two at once: a node that is not in takes this one's place, or two lose their votes.
+# A joint change: replace NODE with a non-member if there is one, otherwise demote two voters.
 joint_on() {
 	local i spare=''
 	for i in $nodes_all; do
@@ -268,12 +269,12 @@ ALL='down down crash torn black netns cut cut cut cut mute deaf slow slow pause 
 	swoon disk settings lax transfer transfer demote replace replace joint joint'
 WANTED=${TROUBLES:-}
 kinds=()
-HOLD_MS=2500		# a trouble lasts so long at most, and 200 ms
+HOLD_MS=2500		# a fault lasts 200 ms plus a random time below this
 
-# kinds_are KIND...: if no others are wanted.
+# kinds_are KIND...: select the kinds of faults, unless TROUBLES overrides them.
 kinds_are() { read -ra kinds -d '' <<<"${WANTED:-$*}" || :; }
 
-# draw_trouble: $drawn; none comes again before all others have come.
+# draw_trouble: set $drawn to the next kind of fault. The list is used up before it is repeated.
 DECK=()
 draw_trouble() {
 	local i
@@ -284,11 +285,11 @@ draw_trouble() {
 	DECK=("${DECK[@]}")
 }
 
-# draw N: $drawn is below it. RANDOM must be used here, and not in a subshell.
+# draw N: set $drawn to a random number below N. A subshell would not advance RANDOM.
 draw() { drawn=$((RANDOM * 32768 + RANDOM)); drawn=$((drawn % $1)); }
 nap() { sleep "$(($1 / 1000)).$(printf %03d $(($1 % 1000)))"; }
 
-# One step; everything is drawn before anything happens, so that SEED gives the schedule.
+# Inject one or two faults. Random values are drawn first, so that SEED determines the schedule.
 trouble() {
 	local victim one two='' node other role single hold_ms gap_ms
 	draw_trouble; one=$drawn
@@ -322,7 +323,7 @@ be_voter() {
 	return 1
 }
 
-# Tells why a group may be stuck. It looks twice: terms that grow mean that leaders come and go.
+# Print diagnostics for a stuck group. Two samples show whether the terms keep growing.
 tell_stuck() {
 	local i
 	tail -n 3 "$TMP/orders"
@@ -336,7 +337,7 @@ tell_stuck() {
 	done
 }
 
-# All nodes run, hear each other, and have a vote.
+# Start all nodes, and make each a voter again.
 heal() {
 	local i order_limit=$((RAFT_PATIENCE / 4))
 	note heal
@@ -346,14 +347,14 @@ heal() {
 	done
 }
 
-# start N BLANK: nodes 1 to N on the disk, of which the last BLANK are blank. Without
-# CheckQuorum there are no leases, and a leader that is cut off does not notice.
+# start N BLANK: start nodes 1 to N with their logs on disk; the last BLANK nodes start blank.
+# Without CheckQuorum there are no leases, and a partitioned leader does not step down.
 CHECK_QUORUM=on
 start() {
 	local i blank=$2
 	n=$1 nodes_all=$(seq -s ' ' "$1")
 	modprobe sch_netem 2>/dev/null || :
-	# Simulated time would jump to the next timer while the host writes.
+	# Use no disk on simulated time, which would jump to the next timer while the host writes.
 	grep -q time-travel /proc/cmdline || mount -t ext4 "$(ls /dev/vda /dev/ubda 2>/dev/null)" "$RAFT_DIR"
 	rm -rf "${RAFT_DIR:?}"/*
 	raft_conf g $((n - blank)) -s $LOG_SIZE "CheckQuorum=$CHECK_QUORUM"
@@ -363,7 +364,7 @@ start() {
 	leader=$(raft_wait_leader g $(seq $((n - blank))))
 }
 
-# storm CMD...: one trouble after the other, for a while and as long as CMD works.
+# storm CMD...: inject faults for HISTORY_SECONDS or until CMD fails, then heal the group.
 storm() {
 	local end=$((SECONDS + HISTORY_SECONDS))
 	steps=0
@@ -375,8 +376,8 @@ storm() {
 	heal
 }
 
-# history_of N MODEL [OPTION...]: trouble for a while at N nodes, one of which is blank at
-# first.
+# history_of N MODEL [OPTION...]: record and check a history of N nodes under faults. One node
+# starts blank.
 history_of() {
 	kinds_are "$ALL"
 	start "$1" 1
@@ -398,7 +399,7 @@ t_list() { CHECK_QUORUM=off; history_of 5 list; }
 t "list, leaders that do not notice: 5 nodes in trouble, linearizable" t_list 5
 tell
 
-# cut_off_leader [OPTION...]: its clients read while the others write.
+# cut_off_leader [OPTION...]: partition the leader. Its clients read while the other nodes write.
 cut_off_leader() {
 	CHECK_QUORUM=off
 	start 3 0
@@ -433,7 +434,7 @@ tell
 
 # --- Clients of raft-etcd ----------------------------------------------------
 
-# daemon_stays I PID: raft-etcd at node I starts again whenever it ends, while PID lives.
+# daemon_stays I PID: restart raft-etcd on node I whenever it exits, as long as PID is alive.
 daemon_stays() {
 	while kill -0 "$2" 2>/dev/null; do
 		ns "$1" "$RAFT_TOOLS/raft-etcd" --name "n$1" 2>>"$LAB_OUT/daemon.$1" || :
@@ -448,11 +449,11 @@ daemon_killed_off() { :; }
 daemon_stopped_on() { signal_daemon STOP "$1"; }
 daemon_stopped_off() { signal_daemon CONT "$1"; }
 
-# Its proposals reach the leader at once, and come back late.
+# Delay only incoming packets: the node's proposals reach the leader at once, but replies are late.
 lag_on() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem delay 2s; nap 1500; }
 lag_off() { deaf_off "$1"; }
 
-# etcd_clients_start [serializable]: with a daemon at each node.
+# etcd_clients_start [serializable]: start raft-etcd on each node, and then the clients.
 etcd_clients_start() {
 	local i me=$BASHPID
 	for i in $nodes_all; do daemon_stays "$i" "$me" & done
@@ -461,7 +462,7 @@ etcd_clients_start() {
 	/usr/bin/python3 -B "$TOP/tests/etcd/${ETCD_CLIENTS:-history}.py" "$n" "$SEED" "$HISTORY" "$@" \
 		>"$TMP/leases" 2>"$TMP/clients" &
 	CLIENTS=$!
-	# After a failure they would write into the group of the next test.
+	# If the test fails, kill the clients, or they would write to the next test's group.
 	trap 'kill -KILL "$CLIENTS" 2>/dev/null || :' EXIT
 	until_true test -s "$HISTORY" || fail "no clients: $(cat "$TMP/clients")"
 	more_ops 3 "$leader" '[0-9]+ [0-9]/write'
@@ -496,7 +497,7 @@ t_etcd_serializable() {
 long "raft-etcd: serializable reads at a node that is cut off are rejected" t_etcd_serializable
 tell
 
-# The module takes a write after the daemon's call would have timed out.
+# The module's thread pauses for longer than ProposeTimeout. Each write must still apply only once.
 t_etcd_once() {
 	local round
 	start 1 0
@@ -517,12 +518,11 @@ tell
 # --- A service of raftctl lead -----------------------------------------------
 
 TICKS=$TMP/ticks
-# The keeper or the guard of a node stands still, and its link is cut; or it is killed. Or both
-# stand still, and nobody is left to stop the service: there two may run.
+# Keeper faults: SIGSTOP a node's keeper (frozen) or guard (unguarded) and cut its link, or kill the
+# keeper. If both are stopped (helpless), nothing can stop the service, so two instances may run.
 OF_KEEPERS='frozen unguarded killed helpless helpless'
 
-# service_stays I PID: the keeper of node I starts again whenever it ends, as systemd would have
-# it, while PID lives.
+# service_stays I PID: restart node I's keeper whenever it exits, like systemd, while PID is alive.
 service_stays() {
 	while kill -0 "$2" 2>/dev/null; do
 		( "${KEEPER:-service_at}" "$1" --stop 1s ) 2>>"$TMP/keeper.$1" &
@@ -532,7 +532,7 @@ service_stays() {
 	done
 }
 
-# halt I keeper|guard...: these processes of node I stand still until go.
+# halt I keeper|guard...: send SIGSTOP to these processes of node I. "go I" resumes them.
 halt() {
 	local what pid
 	for what in "${@:2}"; do
@@ -561,7 +561,7 @@ helpless_on() {
 	halt "$1" keeper guard
 	cut_on "$1"
 }
-# What ran there since then is excused.
+# Exempt the tokens that ran on this node since helpless_on from the check for overlaps.
 helpless_off() {
 	tail -c "+$(($(cat "$TMP/since.$1") + 1))" "$TICKS" | awk -v node="$1" '$3 == node { print $2 }' | sort -u >>"$TMP/excused"
 	frozen_off "$1"
@@ -579,7 +579,7 @@ t_service() {
 	for i in $nodes_all; do service_stays "$i" "$me" & done
 	serves
 	storm true
-	# Where it runs then, two must be seen.
+	# Test the checker: with keeper and guard stopped, it must see two instances.
 	serves
 	helpless_on "$at"
 	until_true seen_two || fail "the judge sees one service where two run"
@@ -598,7 +598,7 @@ tell
 
 # --- An address behind a gate -------------------------------------------------
 
-# Nothing runs on the node any more: no process, and not the module's thread.
+# Freeze everything on the node: the keeper, the guard and the module's thread.
 dead_on() { halt "$1" keeper guard; swoon_on "$1"; }
 dead_off() { go "$1"; swoon_off "$1"; }
 
@@ -620,7 +620,7 @@ cable_off() { ip -n labbr link set "s$1" up; }
 machine_on() { netns_on "$1"; }
 machine_off() { netns_off "$1"; until_true client_link_up "$1"; }
 
-# address_storm CMD...: troubles for as long as CMD works. Unlike in t_service, none is excused.
+# address_storm CMD...: inject faults while CMD succeeds. Unlike t_service, this allows no overlap.
 address_storm() {
 	local i me=$BASHPID
 	KEEPER=holder_at RAFT_ET=100ms LOG_SIZE=8M

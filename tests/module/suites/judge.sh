@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# judge.sh HISTORY LEAST - what build/lincheck says of a history in which at least LEAST reads,
-# and as many writes, were answered: where nothing works, all is linearizable. Exit code: that of
-# lincheck, or 4 if there are fewer.
+# judge.sh HISTORY LEAST - checks a history with build/lincheck. At least LEAST reads and LEAST
+# writes must have completed, because a history without results is trivially linearizable. Exits
+# with lincheck's code, or with 4 if there are too few.
 set -u
 least=$2
 for what in read 'write|append'; do

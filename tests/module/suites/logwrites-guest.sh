@@ -1,21 +1,22 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# logwrites-guest.sh RECORDING... - runs in the guest of logwrites.sh: three nodes in
-# namespaces; what node 1 writes to its block device is recorded by dm-log-writes, and when,
-# and what it promises, by the trace. Recording I uses the disks 2I-1 (node 1's log) and 2I
-# (of dm-log-writes), and leaves I.trace in LAB_OUT. RAFT_KO must have fault hooks.
+# logwrites-guest.sh RECORDING... - runs three nodes in namespaces, in the guest of logwrites.sh.
+# dm-log-writes records node 1's disk writes, and the trace records their timing and the node's
+# promises. Recording I uses disk 2I-1 for node 1's log and disk 2I for dm-log-writes, and leaves
+# I.trace in LAB_OUT. RAFT_KO must have fault hooks.
 #
 #   good        rounds of load and elections, a truncation, a crash under load (with a torn
-#               write), and an end in order, after each of which node 1 starts again; and
-#               a snapshot now and then, behind which the log is cut, so that it goes round
+#               write), and a clean stop; node 1 restarts after the crash and the stop.
+#               Occasional snapshots compact the log, so that it wraps around
 #   nosync      broken: the writes are not synchronous (no FUA)
-#   unordered   broken: what overwrites a truncated tail does not wait for the hard state
-#               that calls the tail stale
+#   unordered   broken: a truncated tail is overwritten without waiting for the hard state
+#               that marks the tail as stale
 #
-#   SECONDS_OF_LOAD of each load at most    ROUNDS of the good one    SEED of the clients
+# SECONDS_OF_LOAD limits each load, ROUNDS is the number of rounds in "good", and SEED seeds the
+# clients.
 #
-# Node 3 is down while clients are told what is acknowledged: then both others have it, and
-# node 1 must keep it. It comes up to overrule node 1, which is cut off: a truncation.
+# Node 3 is down whenever acknowledgments are recorded, so node 1 is in every quorum and must keep
+# every acknowledged command. Node 3 runs only while node 1 is partitioned, to force a truncation.
 # machine: vm --faults -e ROUNDS -e SECONDS_OF_LOAD -e SEED
 set -eu
 TMP=/run/t RAFT_DIR=/run/raft
@@ -25,14 +26,14 @@ export TOP TMP
 trace=/sys/kernel/tracing
 vd=({a..z})
 
-# No more than a third of the disk in a round, however fast this machine is.
+# Limit the commands, so that even a fast machine fills at most a third of the disk per round.
 load() { "$RAFT_TOOLS/logwrites-load" -s "$SEED" -n 100 "$@"; }
 up1() { ctl 1 up "$RAFT_DIR/g.conf" --node 1 --log /dev/mapper/rec; }
-# Of no state machine: what counts is that the log begins behind it.
+# Compact node 1's log. An empty snapshot will do, because only the log's new base matters.
 cut1() { ctl 1 snapshot g --empty >/dev/null || :; }
 inject() { echo "$*" >"$(grep -l '^node 1$' /sys/kernel/debug/raft/*-g/progress | xargs dirname)/fault"; }
 
-# From before the log is formatted.
+# Start recording before the log is formatted.
 record_begin() { # record_begin I
 	local dev
 	echo "0 $(blockdev --getsz "/dev/vd${vd[$1 * 2 - 2]}") log-writes /dev/vd${vd[$1 * 2 - 2]} /dev/vd${vd[$1 * 2 - 1]}" |
@@ -52,7 +53,7 @@ record_begin() { # record_begin I
 	echo >$trace/trace
 	echo 1 >$trace/tracing_on
 	raft_conf g 3 -s 64M CheckQuorum=off Snapshots="$RAFT_DIR/%g.%n.snap"	# in memory, where each write takes 4 KiB
-	# Node 3, too: if it came with an empty log later, a leader would have to let it in.
+	# Start node 3 too. If it came later with an empty log, the leader would have to readmit it.
 	up1
 	raft_up g 2 3
 	raft_wait_leader g 1 2 3 >/dev/null
@@ -75,7 +76,7 @@ lead() { # lead NODE
 	until_true leads "$1" || fail "node $1 does not lead"
 }
 
-# Both lead for a while.
+# Under load, keep transferring leadership between nodes 1 and 2.
 load_and_elect() { # load_and_elect NAME
 	load g "$1" 6 "$SECONDS_OF_LOAD" 1 2 &
 	local pid=$!
@@ -87,7 +88,7 @@ load_and_elect() { # load_and_elect NAME
 	wait $pid
 }
 
-# Node 1 writes what nobody else has, and then what the others have agreed on.
+# Partition node 1 while it appends entries as leader. The new leader then overwrites those entries.
 truncate_tail() { # truncate_tail NAME
 	lead 1
 	ip -n labbr link set v1 down

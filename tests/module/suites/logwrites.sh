@@ -1,16 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# logwrites.sh - crash consistency of a running node: what it writes to its block device
-# under load is recorded on Debian's stock kernel (logwrites-guest.sh), then the power
-# fails, on paper, at each flush and at random states between them (build/logwrites).
-# TAP on stdout.
+# logwrites.sh - tests the crash consistency of a running node. logwrites-guest.sh records its disk
+# writes under load on Debian's stock kernel. build/logwrites then simulates a power failure at each
+# flush, and in random states between flushes. TAP on stdout.
 #
 #   [RECORDINGS=1] [ROUNDS=1] [SECONDS_OF_LOAD=10] [POINTS=24] [LEAST=2000] [SEED=N] logwrites.sh
 #
-# Two recordings of a module that was broken on purpose must be rejected, and a good one
-# once its trace claims what was not so. POINTS are the prefixes, and the subsets, that are
-# tried for each write; fewer than LEAST states of a good recording are a failure. What was
-# recorded is in build/logwrites.out afterwards.
+# The checker must reject two recordings of a deliberately broken module, and a good recording with
+# a falsified trace. POINTS is the number of prefixes, and of subsets, to try for each write. A good
+# recording must yield at least LEAST states. The recordings are kept in build/logwrites.out.
 set -eu
 cd "$(dirname "$0")/../../.."
 # shellcheck source=tests/tap.sh
@@ -42,7 +40,7 @@ fi
 
 result() { tap_result "$1" "$2" $out/verdict; }
 
-# replay CODE I TRACE [OPTION...]: the recording I exits with CODE.
+# replay CODE I TRACE [OPTION...]: succeed if the replay of recording I exits with CODE.
 replay() {
 	local want=$1 i=$2 trace=$3 rc=0
 	shift 3
@@ -50,12 +48,12 @@ replay() {
 	[ $rc = "$want" ]
 }
 
-# All that is to be tried was in it.
+# A good recording must pass, and must contain acknowledgments, votes, truncations and boots.
 good() {
 	replay 0 "$1" "$1.trace" -m "$LEAST" && ! grep -qE '\b0 (acknowledged|votes|truncations|boots)' $out/verdict
 }
 
-# forged NAME SED-SCRIPT REASON: the first recording with another trace.
+# forged NAME SED-SCRIPT REASON: recording 1 with an edited trace must be rejected for REASON.
 forged() {
 	local rc=0
 	sed -E "$2" $out/1.trace >$out/forged.trace
@@ -76,7 +74,7 @@ for i in "${!what[@]}"; do
 done
 last=$(grep ': ack ' $out/1.trace | tail -n 1)
 forged "a command that nobody tried" '0,/: try /{/: try /d}' 'invented'
-# The first one may be a refusal.
+# Match only granted votes, because the first vote response may be a rejection.
 granted=' out vote-resp .* flags=$'
 forged "two votes in a term" "0,/$granted/{/$granted/{p;s/ to=[0-9]+ / to=9 /}}" 'voted for'
 forged "an acknowledgment that is too early" "0,/: ack /{/: ack /i\\$last

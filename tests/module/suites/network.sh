@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# network.sh - tests/scenarios/network on the module: loss, reordering, short queues and a long
-# path, the last two beside the kernel's TCP. On simulated time, so the load of the host does not
-# count. TAP on stdout.
+# network.sh - tests/scenarios/network on the module: loss, reordering, short queues and high
+# latency. The last two are compared with the kernel's TCP. Time is simulated, so the host's load
+# does not matter. TAP on stdout.
 # machine: um-sim --faults -m 1500 -t 900
 set -eu -o pipefail
 # shellcheck source=tools/lab/guest.sh
@@ -10,7 +10,8 @@ set -eu -o pipefail
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
 
-# bulk NETEM...: prints the ms that it takes. Each packet has its own fate, on links of 500 Mbit/s.
+# bulk NETEM...: print the ms that a bulk load takes over 500 Mbit/s links. GSO is off, so that
+# netem drops or delays each packet independently.
 bulk() {
 	local i
 	for i in 1 2 3; do
@@ -36,7 +37,7 @@ path() {
 	[ $# = 2 ] || tc -n labbr qdisc add dev "v$laggard" root tbf rate "$3" burst 16k limit "$4"
 }
 
-# tcp BYTES: prints the ms that a new connection from the leader to $laggard takes for them.
+# tcp BYTES: print the ms needed to send BYTES from the leader to $laggard on a new connection.
 tcp() {
 	local start
 	ns "$laggard" socat -u TCP-LISTEN:9000,reuseaddr /dev/null &

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# nginx-guest.sh - runs in the guest of nginx.sh: owns three containers with systemd. Each has
-# the files of $SYSTEM, which it does not change, and of $STAGE. The module is loaded already.
-# At the end, a network namespace can linger for two minutes, and keep the module in use.
+# nginx-guest.sh - runs three systemd containers in the guest of nginx.sh. Each has an overlay on
+# $SYSTEM, plus the files of $STAGE. The module is already loaded. At the end, a network namespace
+# can linger for two minutes, and keep the module in use.
 # machine: um-sim --faults -m 1024 -t 1500 -e RAFT_PATIENCE=300
 set -u
 TMP=/run/t LOG=/run/t.log
@@ -10,7 +10,7 @@ TEST_LIMIT=1200
 export TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
-only=(none)		# no test of this file runs, but example is needed
+only=(none)		# source guide.sh for example(), without running its tests
 # shellcheck source=tests/module/cases/raftctl/guide.sh
 . "$TOP/tests/module/cases/raftctl/guide.sh"
 only=()
@@ -20,7 +20,7 @@ mkdir -p "$TMP"
 
 PAGE=Documentation/use/failover.rst SECTION='nginx on three machines'
 
-# inside I: becomes the systemd of machine I, in namespaces of its own.
+# inside I: set up the new namespaces of machine I, and exec its systemd.
 inside() {
 	local root=$TMP/m$1
 	mount -t proc none "$root/proc"
@@ -48,7 +48,7 @@ switch_on() {
 	until_true runs "$1" || fail "no systemd: $(cat "$TMP/console.$1")"
 	[ ! -e "$root/raft-tools.deb" ] || on "$1" dpkg -i /raft-tools.deb
 }
-# on I CMD...: as root of machine I.
+# on I CMD...: run CMD as root on machine I.
 on() {
 	nsenter -t "$(cat "$TMP/systemd.$1")" --all --root --wd "${@:2}"
 }
@@ -57,7 +57,7 @@ runs() {
 	[ -s "$TMP/systemd.$1" ] && on "$1" systemctl is-system-running 2>&1 | grep -qE '^(running|degraded)'
 }
 
-# The page's commands, each on its machine. The joins get the token that create has printed.
+# Run each command of the manual page on its machine. The join commands get the token on stdin.
 follow_page() {
 	local i command
 	example "$PAGE" "$SECTION" 1 | sed -E 's/^node(.)# /\1 /' >"$TMP/example"
@@ -72,7 +72,7 @@ follow_page() {
 
 keeper_of() { on "$1" systemctl show -P MainPID raft-lead@web; }
 
-# The options of the holder, machine I, are repeated, changed and removed.
+# Repeat, change and remove the keeper's options on machine I, which runs the service.
 change_options() {
 	local before
 	before=$(keeper_of "$1")
@@ -89,9 +89,9 @@ change_options() {
 	on "$1" sh -c "$enable --fall 2 --post-up true --pre-down true"
 }
 
-# served_by: what a machine beside the three gets at the address of the service.
+# served_by: fetch the serving machine's name from the service address, as an outside client.
 served_by() { ns 4 curl -sf -m 1 http://10.77.0.10/machine; }
-# moves_from TEXT: it is served, by another machine. $by is the one.
+# moves_from TEXT: succeed if a machine other than TEXT serves the page. Sets $by to its name.
 moves_from() {
 	by=$(served_by) && [ -n "$by" ] && [ "$by" != "$1" ]
 }
@@ -126,7 +126,7 @@ t_nginx() {
 	on "$i" systemctl kill --signal KILL raft-lead@web
 	moved "a unit that is killed"
 
-	# The machine is gone, with its network.
+	# Simulate a power-off: kill the container and delete its network.
 	i=${by#machine }
 	echo 1 >"/sys/fs/cgroup/m$i/cgroup.kill"
 	ip netns del "n$i"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# nginx.sh - the first page of Documentation/use/failover.rst, done as it is written: nginx on
-# three systems of Debian with systemd, in containers of one user-mode machine. For check-long.
-# TAP on stdout; nginx-guest.sh tells the rest. An argument is a raft-tools package to install.
+# nginx.sh - follows the first example of Documentation/use/failover.rst literally: nginx on three
+# Debian systems with systemd, as containers in one User-mode Linux guest. For check-long. TAP on
+# stdout; see nginx-guest.sh for details. The optional argument is a raft-tools package to install.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../../tools/lab/lib.sh"
@@ -20,7 +20,7 @@ if [ ! -e "$system/usr/bin/curl" ]; then
 fi
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
-# The root of each machine gets this mode, and nginx does not run as root.
+# Each machine's root directory inherits this mode, and nginx does not run as root.
 chmod 755 "$stage"
 if [ $# = 1 ]; then cp "$1" "$stage/raft-tools.deb"; else make -s tools-install DESTDIR="$stage" PREFIX=/usr; fi
 tools/lab/boot.sh -e "SYSTEM=$system" -e "STAGE=$stage" tests/module/suites/nginx-guest.sh

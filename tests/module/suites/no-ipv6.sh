@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# no-ipv6.sh - a group on a kernel without IPv6. Such a kernel calls modprobe for each IPv6 socket,
-# as one does whose module is not loaded yet. The start of a group must cause that call. A worker
-# that loaded IPv6 later could deadlock with the end of its namespace. TAP on stdout.
+# no-ipv6.sh - runs a group on a kernel with IPv6 disabled. That kernel calls modprobe for each IPv6
+# socket, as if ipv6.ko were not yet loaded. Starting a group must trigger this call, because a
+# worker that loaded IPv6 later could deadlock with namespace teardown. TAP on stdout.
 # machine: um-sim --faults --append ipv6.disable=1
 set -eu
 # shellcheck source=tools/lab/guest.sh

@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# poweroff-guest.sh ROUND - runs in the guest of poweroff.sh: starts three nodes on the disk,
-# compares their logs with all that was acknowledged in the rounds before ROUND, then
-# proposes at all of them until the power fails (or ends, if LAST is set).
+# poweroff-guest.sh ROUND - runs in the guest of poweroff.sh. It starts three nodes on the disk, and
+# checks their logs against all acknowledgments of earlier rounds. It then proposes on all nodes
+# until the power fails, or exits if LAST is set.
 #
-# A stream is one writer, one line after the other: with K acknowledgements its first K
-# lines must be there, in order; the one that was on its way may be there, nothing else.
+# A stream is one writer that proposes one line at a time. After K acknowledgments, the log must
+# have the stream's first K lines in order. It may also have the line in flight, but no others.
 #
-# Every wait ends with an error after RAFT_PATIENCE (cluster.sh), a proposal after the 30 s
-# of the group: together far below the time that poweroff.sh gives this machine.
+# Waits time out after RAFT_PATIENCE (cluster.sh), and proposals after the group's 30 s. Their sum
+# stays far below this machine's time limit.
 # machine: vm -m 768 -t 1200
 set -eu
 TMP=/run/t RAFT_DIR=/lab/raft
@@ -18,7 +18,7 @@ export TOP TMP
 round=$1
 STREAMS=6
 
-# For the message of poweroff.sh if this machine goes no further.
+# Log the progress, so that poweroff.sh can report where this machine got stuck.
 stage() { echo "stage: $*"; }
 
 start() {
@@ -44,7 +44,7 @@ start() {
 
 stream_check() { # stream_check ROUND STREAM
 	local acks want=$TMP/want got=$TMP/got name=r$1-s$2
-	# A torn last line is one that the host never saw.
+	# wc ignores a torn last line, so that line does not count as acknowledged.
 	acks=$(wc -l <"$LAB_OUT/acks.$1.$2")
 	grep "^$name-" "$TMP/log" >"$got" || :
 	lines "$name" "$(wc -l <"$got")" >"$want"

@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# poweroff.sh - the power fails at a random moment under proposals, again and again, on the
-# same disk: every acknowledged command is there exactly once, on every node. TAP on stdout.
+# poweroff.sh - repeatedly cuts the power at a random moment under load, on the same disk. Every
+# acknowledged command must survive exactly once on every node. TAP on stdout.
 #
 #   [ROUNDS=3] [SEED=N] poweroff.sh
 #
-# The acknowledgements are on the host (what raftctl printed, through /mnt/out), where no
-# power fails; poweroff-guest.sh compares the log with them after the next boot.
+# raftctl prints the acknowledgments to the host (through /mnt/out), where they survive the power
+# failure. poweroff-guest.sh compares the log with them after the next boot.
 set -eu
 cd "$(dirname "$0")/../../.."
 # shellcheck source=tests/tap.sh
@@ -18,7 +18,7 @@ RANDOM=${SEED:=$$}
 echo "# SEED=$SEED"
 tmp=$(mktemp -d)
 vm=''
-# QEMU first, so that nobody in the guest is told; then vm.sh, which could boot it again.
+# Kill QEMU first, so that the guest gets no warning. Then kill vm.sh, which might reboot it.
 power_off() {
 	[ ! -s "$tmp/pid" ] || kill -KILL "$(cat "$tmp/pid")" 2>/dev/null || :
 	[ -z "$vm" ] || { kill "$vm" && wait "$vm"; } 2>/dev/null || :
@@ -36,7 +36,7 @@ mkdir "$tmp/out"
 truncate -s 512M "$tmp/disk.img"
 mkfs.ext4 -q -F "$tmp/disk.img"
 
-# boot ROUND LAST: until the guest has judged the rounds before, and proposes again.
+# boot ROUND LAST: boot, and wait until the guest has checked earlier rounds and proposes again.
 boot() {
 	tools/lab/boot.sh --disk "$tmp/disk.img" -o "$tmp/out" --pidfile "$tmp/pid" -e "LAST=$2" \
 		tests/module/suites/poweroff-guest.sh "$1" >"$tmp/log" 2>&1 &
@@ -47,16 +47,16 @@ boot() {
 	done
 }
 
-# The end of what the guest and vm.sh said, and as the last line where the guest is.
+# Print the tail of the output of the guest and vm.sh, followed by the guest's last stage.
 show_log() {
 	tail -n 80 "$tmp/log" | sed 's/^/# /'
 	grep -a '^stage: ' "$tmp/log" | tail -n 1 | sed 's/^/# the last /'
 }
 
-# What vm.sh found out about a boot that hung, although the next one did not.
+# Print vm.sh's diagnostics for a boot that hung, even if the retry succeeded.
 show_hangs() { ! grep -aq '^vm.sh: the machine hangs' "$tmp/log" || sed 's/^/# /' "$tmp/log"; }
 
-# ends_with CODE: of vm.sh. A kernel that complains or dies must not pass for a loss of power.
+# ends_with CODE: check vm.sh's exit code. A kernel warning or crash must not pass as a power cut.
 ends_with() {
 	local rc=0
 	wait "$vm" || rc=$?
@@ -65,7 +65,7 @@ ends_with() {
 	[ $rc = "$1" ] || { tap_fail "the machine of round $round ended with $rc"; show_log; }
 }
 
-# Each round is judged by the boot that follows.
+# Each round is checked by the boot that follows.
 for ((round = 0; round <= ROUNDS; round++)); do
 	last=''
 	[ "$round" -lt "$ROUNDS" ] || last=1

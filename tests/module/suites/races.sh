@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# races.sh [FUNC...] - the module's cases under KCSAN, on two CPUs. TAP on stdout. A race counts if
-# one of the two accesses is the module's own: the kernel has some of its own.
+# races.sh [FUNC...] - runs the module's cases under KCSAN, on two CPUs. TAP on stdout. A race
+# counts only if one of its two accesses is in the module, since the kernel has races of its own.
 #
 # KCSAN stops at one access in some thousands, and waits for another CPU to touch the same memory.
 # An emulated CPU needs longer for that than a real one.
@@ -15,7 +15,7 @@ export TEST_FAULTS=1 TEST_LIMIT=900 RAFT_ET=3s
 . tests/tap.sh
 echo 'KCSAN: data-race' >>"$LAB_EXPECT"
 echo on >/sys/kernel/debug/kcsan
-# Somebody always looks: what is published is read while it is written.
+# Keep reading the published state, so that readers race with its updates.
 while sleep 0.02; do
 	cat /sys/kernel/debug/raft/*/* >/dev/null 2>&1
 	for i in 1 2 3; do nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/raftctl" show >/dev/null 2>&1; done
@@ -24,7 +24,7 @@ looks=$!
 tap_include '' tests/module/run.sh "$@"
 kill $looks
 echo off >/sys/kernel/debug/kcsan
-# Without watchpoints it can find nothing.
+# Check that KCSAN set watchpoints. Without them it cannot find any race.
 awk '/^(setup_watchpoints|data_races):/ { print "# KCSAN: " $0; if ($2) seen = 1 } END { exit !seen }' \
 	/sys/kernel/debug/kcsan || tap_fail "KCSAN looked at nothing"
 dmesg | sed 's/^\[[^]]*\] //' | awk '

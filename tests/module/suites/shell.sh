@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# shell.sh - types into the shell of make shell: first its own hints, then the whole quick start.
-# TAP on stdout.
+# shell.sh - tests "make shell" by typing in its suggested commands, then the whole quick start. TAP
+# on stdout.
 # machine: um-sim -m 1024
 set -eu
 # shellcheck source=tools/lab/guest.sh
@@ -10,7 +10,7 @@ set -eu
 . tests/tap.sh
 guest=tools/lab/demo/shell-guest.sh page=Documentation/quick-start.rst
 
-# Each line is followed by a report of its exit status, and by the pause that a person makes.
+# After each line, print its exit status and pause as a person would.
 checked() { awk '{ print; print "echo \"status $? on $HOSTNAME\"; sleep 1" }'; }
 
 hints() { sed -n '/^cat <<.EOF/,/^EOF/s/^  //p' $guest | sed 's/--time 30s/--time 10s/; s/^wipe/wait; &/'; }
@@ -21,7 +21,7 @@ quick_start() {
 		sed 's|raftctl create.*|& >/run/token \&\& cat /run/token|; s|raftctl join.*|& </run/token|'
 }
 
-# The hints move the shell, but a reader of the quick start is still at the first prompt.
+# The suggested commands switch nodes, so return to node 1, where the quick start begins.
 { hints; echo node 1; quick_start; } | checked >/run/typed
 $guest </run/typed >/run/out 2>/run/err || :
 
