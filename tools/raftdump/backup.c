@@ -11,7 +11,7 @@
 #include "backup_format.h"
 #include "raftdump.h"
 
-/* Only a backup can be read from a pipe. */
+/* A pipe is assumed to hold a backup, because logs and snapshots need a seekable file. */
 bool is_backup(int fd)
 {
 	char magic[sizeof(BACKUP_MAGIC)];

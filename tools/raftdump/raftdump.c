@@ -2,8 +2,8 @@
 /*
  * raftdump.c - raftdump(8): checks and prints a log while no group uses it.
  *
- * Owns nothing of the format.  kmod/format/disk.c decides what is good, torn or damaged, and the
- * kernel recovers with the same code.  Must never write to the file.
+ * kmod/format/disk.c decides whether a log is intact, torn or damaged, so the result matches the
+ * kernel's recovery.  raftdump must never write to the file.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +20,7 @@
 #include "raftdump.h"
 #include "text.h"
 
-/* Why it follows the one before. */
+/* Name the outcome of the membership change that produced a configuration. */
 static const char *result_name(u8 result)
 {
 	switch (result) {
@@ -39,7 +39,7 @@ static void member_addr(const struct raft_member *m, char *text, size_t size)
 {
 	struct raft_ioc_member where = { };
 
-	/* All zero if it is not usable, which is then "unknown". */
+	/* An invalid address leaves @where zeroed, which prints as "unknown". */
 	raft_addr_unpack(&where, m->addr);
 	raft_addr_format(where.family, where.addr, where.scope_id, where.port,
 			 text, size);
@@ -178,10 +178,10 @@ static const char *state_word(const struct raft_disk_scan *s, int err)
 }
 
 /**
- * id_json() - an identity of 64 bits
- * @j: the text
- * @key: its key
- * @id: written as a number and, for readers that round it, as text in KEY_hex
+ * id_json() - write a 64-bit id
+ * @j: the JSON writer
+ * @key: name of the JSON member
+ * @id: written as a number, and as a string in KEY_hex for parsers that round large numbers
  */
 void id_json(struct raft_json *j, const char *key, uint64_t id)
 {
@@ -210,7 +210,7 @@ static void super_json(struct dump *d, const struct raft_disk_scan *s)
 	raft_json_close(j, '}');
 }
 
-/* Where a record ends, and which. */
+/* Write a log position: a record's index and term, and where the record ends. */
 static void point_json(struct raft_json *j, const char *name,
 		       const struct raft_disk_point *at)
 {
@@ -329,7 +329,7 @@ static void damage_text(FILE *out, const struct raft_disk_scan *s)
 			"\n", s->tail.index + 1, s->reach, s->reach_term);
 }
 
-/* A boot has truncated the damage, so all records are good, but some are missing. */
+/* Report entries that are missing because an earlier boot truncated the log at some damage. */
 static void reach_text(FILE *out, const struct raft_disk_scan *s)
 {
 	const struct raft_disk_state *st = &s->state;
@@ -383,7 +383,7 @@ static int exit_code(const struct dump *d, const struct raft_disk_scan *s,
 	return EXIT_TROUBLE;
 }
 
-/* The text needs the head first; a pass without entries finds it. */
+/* Text output starts with the superblock and hard state, so it scans the log twice. */
 static int dump(struct dump *d)
 {
 	struct raft_disk_scan s = { .ctx = d };
@@ -513,7 +513,7 @@ int main(int argc, char **argv)
 	if (flock(d.fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK)
 		fprintf(stderr, "raftdump: %s: in use by a group, its last write may look torn\n",
 			path);
-	/* The output may be read for hours, and a group must be able to start meanwhile. */
+	/* Unlock now: a pager may keep us alive for hours, and must not block the group's start. */
 	else
 		flock(d.fd, LOCK_UN);
 	if (!is_snapshot(d.fd, (u64)size))

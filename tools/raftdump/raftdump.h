@@ -19,15 +19,15 @@ enum {
 };
 
 /**
- * struct dump - what to do with the entries
+ * struct dump - options and state of a dump
  * @fd: the file
  * @check: print no entries
- * @raw: print commands only, each with a newline behind it
+ * @raw: print commands only, each followed by a newline
  * @json: print one JSON object
  * @first: first index to print
  * @last: last index to print
- * @illegible: index of the first configuration that nobody can read, 0 if none
- * @j: the JSON text
+ * @illegible: index of the first configuration that cannot be decoded, 0 if none
+ * @j: the JSON writer
  */
 struct dump {
 	int fd;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - raftdump(8) of a file with a snapshot.
+ * snapshot.c - verifies and prints a snapshot file for raftdump(8).
  *
- * Owns nothing of the format: kmod/format/snapshot_head.c says what a head is, and the id in
- * it what the bytes are. Must never write to the file.
+ * kmod/format/snapshot_head.c decodes the header, and the data is verified against the id in that
+ * header.  raftdump must never write to the file.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -15,11 +15,11 @@
 #include "text.h"
 
 /**
- * is_snapshot() - has a file the head of a snapshot?
+ * is_snapshot() - does a file start with a snapshot header?
  * @fd: the file
- * @size: its bytes
+ * @size: size of the file
  *
- * Return: true if so, in whatever state.
+ * Return: true if so, even if the snapshot is incomplete or damaged.
  */
 bool is_snapshot(int fd, uint64_t size)
 {
@@ -91,12 +91,12 @@ static void print_text(FILE *out, const struct raft_snapshot_head *slot, int err
 }
 
 /**
- * snapshot_dump() - check a snapshot and print what it is
+ * snapshot_dump() - check a snapshot and print its description
  * @fd: a file for which is_snapshot() is true
- * @raw: the state machine's bytes to stdout, the rest to stderr
- * @json: one JSON object
+ * @raw: write the state machine's bytes to stdout, and the rest to stderr
+ * @json: print one JSON object
  *
- * Return: EXIT_*; EXIT_TORN for one of which not all has come.
+ * Return: EXIT_*; EXIT_TORN if the snapshot is incomplete.
  */
 int snapshot_dump(int fd, bool raw, bool json)
 {
