@@ -62,7 +62,7 @@ esac
 [ -n "${RAFT_KO:-}" ] || RAFT_KO=$("$LAB/module.sh" "$kernel" $faults)
 export RAFT_KO RAFT_TOOLS=${RAFT_TOOLS:-$TOP/build}
 for name in TOP "${!RAFT_@}" "${!TEST_@}"; do options+=(-e "$name"); done
-# In the background, so that a signal reaches the emulator at once.
+# Run the emulator in the background, so that the trap can forward a signal at once.
 "$LAB/${emulator[0]}" "${emulator[@]:1}" "${options[@]}" "${command[@]}" <&0 &
 trap 'kill $!; wait $!; exit 143' INT TERM HUP
 wait $!

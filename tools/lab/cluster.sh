@@ -1,24 +1,25 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# cluster.sh - owns a group of raft.ko in the namespaces that netns.sh made, as the demo,
-# the module's tests and the measurements use it; source it in a guest, as root, after
-# netns.sh. Waits with generous limits and never asserts how long something took.
+# cluster.sh - helpers that run a group in the namespaces of netns.sh, for the demo, the module's
+# tests and the benchmarks. Source it in a guest, as root, after netns.sh. The helpers use generous
+# timeouts, and never assert how long something took.
 #
 #   RAFT_TOOLS  where raftctl and raftdump are    RAFT_KO  the module for this kernel
 #   RAFT_DIR    configuration and logs            RAFT_ET  election timeout, default 1s
-#   RAFT_LOG    if set, the logs, with %n and %g as in raft.conf(5)
+#   RAFT_LOG    optional path of the logs, with %n and %g as in raft.conf(5)
 #
 #   raft_load   raft_unload
 #   raft_conf NAME N [-6] [-p PORT] [-s LOGSIZE] [KEY=VALUE...]     for nodes 1 to N
 #   raft_up NAME I...    raft_down NAME I...     ctl I ARGS...      (raftctl in n<I>)
 #   raft_get NAME I FIELD    raft_leader NAME I...    raft_wait_leader NAME I...
 #   raft_read NAME I FIELD   as raft_get, into $field, for loops that poll
-#   raft_log NAME I      the commands, a line each    raft_level NAME I...  all the same
+#   raft_log NAME I          prints the commands, one per line
+#   raft_level NAME I...     waits until these nodes have caught up
 
 # shellcheck source=tools/lab/machine.sh
 . "${BASH_SOURCE[0]%/*}/machine.sh"
 RAFT_TOOLS=${RAFT_TOOLS:?} RAFT_KO=${RAFT_KO:?} RAFT_DIR=${RAFT_DIR:-/lab/raft} RAFT_ET=${RAFT_ET:-1s}
-RAFT_PATIENCE=${RAFT_PATIENCE:-120}		# seconds until a wait is a failure
+RAFT_PATIENCE=${RAFT_PATIENCE:-120}		# timeout of each wait, in seconds
 
 raft_load() {
 	[ -c /dev/raft ] || insmod "$RAFT_KO" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"}
@@ -63,7 +64,7 @@ raft_conf() {
 	} >"$RAFT_DIR/$name.conf"
 }
 
-# Without ip netns exec, which mounts a /sys first: three times as fast in QEMU.
+# nsenter is three times as fast in QEMU as ip netns exec, which first mounts /sys.
 ns() {
 	local i=$1
 	shift
@@ -91,7 +92,7 @@ raft_down() {
 	for i; do ctl "$i" down "$name" || return; done
 }
 
-# A process costs 20 ms in a guest. Once the sysfs of node I is mounted, reading a field needs none.
+# Starting a process costs 20 ms in a guest. With a node's sysfs mounted, builtins can read a field.
 RAFT_SYSFS=/run/sysfs
 raft_mount_sysfs() { nsenter "--net=/run/netns/n$1" busybox mount -t sysfs sysfs "$RAFT_SYSFS/$1"; }
 
@@ -107,7 +108,7 @@ raft_get() {
 	if raft_read_sysfs "$@"; then echo "$field"; else ctl "$2" show "$1" "$3"; fi
 }
 
-# Of the nodes I..., the one that leads in the highest term and knows it; empty if none.
+# Print the node among I... that is leader with the highest term, or an empty line.
 raft_leader() {
 	local name=$1 i field best=0 leader=''
 	shift
@@ -123,7 +124,7 @@ raft_leader() {
 # Nobody writes to this pipe, so a read with a timeout sleeps without starting a process.
 exec {RAFT_SILENT_PIPE}<> <(:)
 
-# until_true CMD...: until it is, at most RAFT_PATIENCE seconds.
+# until_true CMD...: retry CMD until it succeeds, for at most RAFT_PATIENCE seconds.
 until_true() {
 	local end=$((SECONDS + RAFT_PATIENCE))
 	until "$@"; do
@@ -132,7 +133,7 @@ until_true() {
 	done
 }
 
-# All of I... name the same leader, which is one of them and knows it; prints it.
+# Print the leader if the nodes I... agree on one of themselves, and that node confirms its role.
 raft_agree() {
 	local name=$1 i field first=''
 	shift
@@ -148,7 +149,7 @@ raft_wait_leader() {
 	until_true raft_agree "$@" || { echo "no leader of $1 in ${RAFT_PATIENCE} s" >&2; return 1; }
 }
 
-# Every one of I... has applied what the furthest of them has in its log.
+# Succeed if all nodes I... have applied up to the highest last index among them.
 raft_even() {
 	local name=$1 i field max=0
 	shift

@@ -13,7 +13,7 @@ name=${1//[^a-zA-Z0-9._-]/-}-$(cksum <<<"$*" | cut -d' ' -f1)
 prefix=$CACHE/conda/$name
 
 lab_lock "conda-$name"
-# Packages record their prefix, so it cannot be renamed into place. A marker shows that it is whole.
+# Packages embed their prefix, so it cannot be renamed into place. A marker shows completion.
 if [ ! -e "$prefix/.complete" ]; then
 	command -v micromamba >/dev/null || unavailable "micromamba is not installed; it is needed for $*"
 	say "installing $*"

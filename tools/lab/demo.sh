@@ -1,15 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# demo.sh - owns the story of `make demo`: three nodes of raft.ko under Debian's stock
-# kernel agree on every line of a real file, through the loss of the leader and of power.
+# demo.sh - runs `make demo`: three nodes on Debian's stock kernel replicate a real file line by
+# line, through a leader failure and a power failure.
 #
 #   [VMS=1|3] demo.sh      one virtual machine with three network namespaces, or three
-#                          machines with nothing in common but the wire
+#                          machines that share only a network
 #   COUNT=N                how many lines (2000)     KEEP=DIR   keep disks and logs in DIR
 #
-# All decisions are made here, on the host; demo/agent.sh in the guest does what it is told.
-# Nothing of the host is touched but the work tree's build/, the cache, and a temporary
-# directory. Exit code 0: every node had the file, line for line, once, both times.
+# This script controls the demo from the host, and demo/agent.sh runs its commands in the guest. On
+# the host, the demo writes only to build/, the cache and a temporary directory. Exits with 0 if
+# every node's log matches the file, both before and after the power failure.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -28,7 +28,7 @@ t_start=$SECONDS
 # shellcheck source=tools/lab/demo/machines.sh
 . "$LAB/demo/machines.sh"
 
-# --- What a person sees ----------------------------------------------------
+# --- Output ----------------------------------------------------------------
 
 tty=''
 [ ! -t 1 ] || tty=1
@@ -49,7 +49,7 @@ verdict_bad() {
 
 machine_trouble() { verdict_bad "$@"; }
 
-# while_waiting PID WHAT: something moves while PID runs; its exit code.
+# while_waiting PID WHAT: show progress until PID exits, and return its exit code.
 while_waiting() {
 	local t0=$SECONDS n=0
 	while kill -0 "$1" 2>/dev/null; do
@@ -62,7 +62,7 @@ while_waiting() {
 	wait "$1"
 }
 
-# --- The story -------------------------------------------------------------
+# --- The demo --------------------------------------------------------------
 
 boot() { # boot VM...
 	local vm
@@ -139,7 +139,7 @@ bring_back() {
 
 summary() { printf '%5d lines  sha256 %.32s' "$(wc -l <"$1")" "$(sha256sum <"$1")"; }
 
-read_back() { # every node's log against the file
+read_back() { # compare every node's log with the file
 	local i
 	note "the file  $(summary "$file")"
 	for i in "${NODES[@]}"; do
@@ -188,7 +188,7 @@ main() {
 	form_group
 	roles
 
-	# Debian ships its System.map as a stub; the kernel itself tells what is in it.
+	# Debian's System.map is a stub, so take the symbols from the running kernel.
 	file=$tmp/System.map
 	ask 1 "head -n $COUNT /proc/kallsyms" >"$file"
 	[ "$(wc -l <"$file")" = "$COUNT" ] || verdict_bad "COUNT is at most $(wc -l <"$file")"

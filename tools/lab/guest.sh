@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# guest.sh - the beginning of a script with a line "# machine:". Source it.
+# guest.sh - the preamble for a script that has a line "# machine:". Source it.
 #
-# On the host, boot.sh takes over; a first argument that names a kernel replaces the declared one.
-# In the guest, the script goes on at the top of the work tree, with netns.sh and cluster.sh.
+# On the host, it reruns the script through boot.sh. A first argument that names a kernel overrides
+# the declared one. In the guest, it enters the work tree and sources netns.sh and cluster.sh.
 
 # shellcheck source=tools/lab/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# initrd.sh KVER MODULES [SYSROOT] - owns the initramfs of the QEMU guest: busybox, vm-init and the
-# modules that a run needs, from MODULES/lib/modules/KVER; prints its path in the cache,
-# where its name says what it was made of.
+# initrd.sh KVER MODULES [SYSROOT] - builds the QEMU guest's initramfs from busybox, vm-init and
+# modules in MODULES/lib/modules/KVER. Prints its path in the cache, which has a hash of the inputs.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-# NEED gets at the host's files, and WANT adds what nearly every test uses. With lab_bare=1 on the
-# kernel's command line, only NEED is loaded. modprobe finds any other module in the guest.
+# The modules in NEED give access to the host's files, and WANT adds those that most tests use. With
+# lab_bare=1 on the kernel's command line, only NEED is loaded. modprobe finds any other module in
+# the guest.
 NEED=(virtio_pci virtio_blk virtio_net virtio_console virtio_rng 9pnet_virtio 9p overlay)
 WANT=("${NEED[@]}" crc32c_generic crc32c_intel libcrc32c libchacha20poly1305 ext4
 	veth bridge ipv6 sch_netem nf_tables nft_numgen nft_limit)
@@ -17,7 +17,7 @@ hash=$({ echo "$kver ${WANT[*]}"; cat "$LAB/vm-init" "$0" "$busybox" "$root/lib/
 	sha256sum | cut -c1-12)
 out=$CACHE/initrd/$kver-$hash.gz
 
-# paths MODULE...: their paths in the order of loading; those built in have none.
+# paths MODULE...: print the paths of the modules in load order, skipping built-in ones.
 paths() {
 	local m
 	for m; do

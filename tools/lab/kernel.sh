@@ -1,21 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# kernel.sh - owns the kernels of the lab: makes or fetches one into the cache
-# (${RAFT_CACHE:-~/.cache/raft}) unless it is there, and says where it is.
+# kernel.sh - builds or downloads one of the lab's kernels into the cache
+# (${RAFT_CACHE:-~/.cache/raft}) if it is missing, and prints its paths.
 #
 #   kernel.sh um | um-debug             User-mode Linux, built from linux-source-6.12
 #   kernel.sh kcsan                     for QEMU, from the same source: finds data races
 #   kernel.sh stock | stock-6.12        Debian's own image, unpacked, never installed
-#   kernel.sh stock-newest              that of the newest kernel that Debian has
+#   kernel.sh stock-newest              the image of the newest kernel that Debian has
 #   kernel.sh stock-rt                  Debian's 6.12 with PREEMPT_RT
 #   kernel.sh stock-arm64-16k           Debian's 6.12 for arm64, with pages of 16 KiB
 #   kernel.sh stock-s390x               Debian's 6.1 for s390x, which is big-endian
 #   kernel.sh headers 6.1 | X           the headers of stock, or of stock-X
 #   kernel.sh headers oldest            those of the oldest 6.1 in Debian's archive
-#   kernel.sh headers arm64 | ppc64el   6.1 for another machine, to compile across
+#   kernel.sh headers arm64 | ppc64el   6.1 for another architecture, for cross-compiling
 #
 # Except for the newest, the packages are those of Debian 12, also on Debian 13.
-# Exit status 4: the archive does not have it, or cannot be reached; stderr says which.
+# Exit status 4: the archive does not have the kernel, or cannot be reached; stderr says which.
 # stdout: shell assignments for eval. KVER always; KDIR and ARCH to build modules with
 # (make -C $KDIR ARCH=$ARCH M=...); um: LINUX (the program); others: VMLINUZ; MODULES
 # (a root directory that has lib/modules/$KVER).
@@ -44,7 +44,7 @@ built_hash() {
 	} | sha256sum | cut -c1-12
 }
 
-# The finished kernel's directory; with no source package any version will do.
+# Print the built kernel's directory. Without the source package, any cached version will do.
 built_dir() {
 	local v d
 	v=$(src_version)
@@ -74,7 +74,7 @@ built() {
 	assign MODULES "$dir"
 }
 
-# The patched source tree; unpacked under another name first.
+# Print the path of the patched source tree. It is unpacked under a temporary name, then renamed.
 source_tree() {
 	local src patch=$LAB/kernels/um-amx.patch
 	src=$CACHE/src/linux-$(src_version)-$(sha256sum <"$patch" | cut -c1-12)
@@ -97,7 +97,7 @@ kbuild() { # kbuild NAME SRC OBJ TARGET...
 	make -C "$2" ARCH="$(arch_of "$1")" O="$3" "${@:4}"
 }
 
-# An interrupted build goes on where it was; only a whole one gets its final name.
+# An interrupted build resumes. The result gets its final name only when it is complete.
 build() {
 	local name=$1 dir=$2 obj=$CACHE/build/$1 src tmp=$2.tmp
 	use_ccache
@@ -120,7 +120,7 @@ build() {
 		{ tail -n 40 "$obj.collect.log" >&2; die "collecting $name failed"; }
 	mv "$tmp" "$dir"
 	trap - EXIT
-	rm -rf "$obj"		# ccache has what it would save
+	rm -rf "$obj"		# ccache makes a rebuild fast enough
 	say "$name is ready: $dir"
 }
 
@@ -143,7 +143,7 @@ check_config() {
 	[ -z "$lost" ] || die "kconfig dropped: $(echo "$lost" | tr '\n' ' ')"
 }
 
-# What is kept: the program, a tree to build modules against, modules.builtin.
+# Keep the kernel image, a tree for building external modules, and modules.builtin.
 collect() {
 	local name=$1 src=$2 obj=$3 out=$4 d
 	if [ "$(arch_of "$name")" = um ]; then strip -o "$out/linux" "$obj/linux"; else
@@ -168,7 +168,7 @@ collect() {
 
 none() { say "$*"; exit 4; }
 
-# mirror SUITE: where this machine gets its own suite of that kind, main or security.
+# mirror SUITE: print the URI of this machine's main or security mirror, whichever SUITE needs.
 mirror() {
 	local own
 	own=$(debian_suite)
@@ -178,8 +178,7 @@ mirror() {
 		sed -n "s/^$own //p" | sort -u | grep -m 1 . || none "apt's sources have no $own"
 }
 
-# lists SUITES ARCHITECTURE: from here on apt uses lists of its own, which leave the
-# machine's alone.
+# lists SUITES ARCHITECTURE: switch apt to private package lists, leaving the system's untouched.
 LISTS=()
 lists() {
 	local dir=$CACHE/apt/${1// /+}-$2 uri suite
@@ -192,7 +191,7 @@ lists() {
 	LISTS=(-o "Dir::Etc::SourceList=$dir/sources.list" -o Dir::Etc::SourceParts=/dev/null
 		-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache=$dir/cache"
 		-o "APT::Architectures::=$2" -o APT::Architectures::=amd64 -o APT::Sandbox::User=root)
-	# Old ones serve as long as there are no others.
+	# Refresh the lists after a week, but fall back to stale ones if that fails.
 	[ -n "$(find "$dir/lists" -name '*_Packages*' -mtime -7)" ] || update ||
 		[ -n "$(find "$dir/lists" -name '*_Packages*')" ] || none "cannot fetch the list of $1"
 	lab_unlock
@@ -204,8 +203,8 @@ update() {
 	fi
 }
 
-# abi 6.1 -> 6.1.0-56-amd64: the newest that the archive has both an image and headers
-# of, by apt's lists as they are; without lists, the newest in the cache.
+# abi 6.1 -> 6.1.0-56-amd64: print the newest version for which apt's current lists have both an
+# image and headers. Without lists, print the newest version in the cache.
 abi() {
 	local re kver pick='tail'
 	[ "$1" != oldest ] || pick='head'
@@ -229,8 +228,8 @@ available() {
 		grep -xE "$1" | sort -V
 }
 
-# unpack DIR PACKAGE...: into DIR, never installed. Neither is a headers package: 6.12's
-# depends on the image.
+# unpack DIR PACKAGE...: extract packages into DIR without installing them. Even headers are not
+# installed, because those of 6.12 depend on the kernel image.
 unpack() {
 	local dir=$1
 	shift
@@ -244,7 +243,7 @@ unpack() {
 	)
 }
 
-# fetched KIND KVER: the cache's directory of it, fetched once.
+# fetched KIND KVER: print the directory in the cache, after downloading it if it is missing.
 fetched() {
 	local dir=$CACHE/kernel/$1-$2
 	if [ ! -d "$dir" ]; then
@@ -264,7 +263,7 @@ fetched() {
 
 fetch_stock() {
 	local packages
-	# The image itself, or those that it consists of.
+	# The image may be split into base, binary and modules packages.
 	packages=$(apt-cache "${LISTS[@]}" show "linux-image-$1" | grep -oE "linux-(base|binary|modules)-[^ ,]+" | sort -u)
 	# shellcheck disable=SC2086
 	unpack "$2" ${packages:-"linux-image-$1"}
@@ -287,8 +286,8 @@ fetch_headers() {
 	esac
 }
 
-# newer TREE FINAL HEADERS: these are made for a newer compiler and C library than this
-# machine's. The programs among them run with their own library.
+# newer TREE FINAL HEADERS: adapt headers that were built with a newer compiler and libc than this
+# machine has. Their helper programs get wrappers that use the newer libraries.
 newer() {
 	local program libs=usr/lib/x86_64-linux-gnu
 	(unpack "$1/newer" libc6 libelf1t64 zlib1g libzstd1)
@@ -299,8 +298,8 @@ newer() {
 	done
 	sed -i 's/^CC = .*/CC = gcc/' "$3/.kernelvariables"
 	sed -i '/CC_HAS_MIN_FUNCTION_ALIGNMENT/d' "$3/include/config/auto.conf" "$3/include/generated/autoconf.h"
-	# sparse 0.6.4 does not know two words of the headers. The packages lack the script that
-	# would say so and have it not run at all.
+	# sparse 0.6.4 lacks two builtins that these headers use, so define them. Also add a stub
+	# for kbuild's sparse version check, which the packages omit.
 	echo "CHECKFLAGS += -D__typeof_unqual__=__typeof__ '-D__builtin_strlen(x)=(sizeof(x)-1)'" \
 		>>"$3/.kernelvariables"
 	printf '#!/bin/sh\necho 1\n' >"$3/scripts/checker-valid.sh"
@@ -323,7 +322,7 @@ headers_of() {
 	case $1 in
 	newest) lists "trixie trixie-backports" amd64 ;;
 	arm64* | ppc64el) lists bookworm-security "${1%-16k}" ;;
-	s390x) lists bookworm s390x ;;	# It gets no security updates any more.
+	s390x) lists bookworm s390x ;;	# s390x no longer gets security updates.
 	*) [ "$(debian_suite)" = bookworm ] || lists "bookworm bookworm-security" amd64 ;;
 	esac
 	case $1 in
@@ -358,4 +357,4 @@ main() {
 }
 
 main "$@"
-exit		# an edit of this file during a long build must not be read
+exit		# stop bash from reading on if this file was edited during a long build

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# lib.sh - what the lab's host-side scripts share: the cache, messages, locks,
-# temporary directories and the verdict on a guest's kernel log. Source it.
+# lib.sh - helpers for the lab's host-side scripts: the cache, messages, locks, and the check of a
+# guest's kernel log. Source it.
 
 shopt -s inherit_errexit
 
@@ -15,7 +15,7 @@ export LAB CACHE
 
 # Exit codes of um.sh and vm.sh beyond those of the guest's script.
 LAB_OFF=123        # the machine was switched off before the script ended
-LAB_TIMEOUT=124    # -t ran out
+LAB_TIMEOUT=124    # the -t timeout expired
 LAB_SPLAT=125      # the kernel died, or logged a BUG, WARNING, leak, stall ...
 export LAB_OFF LAB_TIMEOUT LAB_SPLAT
 
@@ -25,11 +25,11 @@ export LAB_KERNELS='um|um-sim|um-debug|vm|stock|stock-*|kcsan'
 say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
 die() { say "$*"; exit 2; }
 
-# assign NAME VALUE: one line that the caller can eval.
+# assign NAME VALUE: print an assignment that the caller can eval.
 assign() { printf '%s=%q\n' "$1" "$2"; }
 
-# debian_suite: the codename of this system, or a refusal. The lab needs Debian's own kernel
-# packages, and User-mode Linux needs x86.
+# debian_suite: print this system's codename, or exit if it is unsupported. The lab needs Debian's
+# own kernel packages, and User-mode Linux needs x86.
 debian_suite() {
 	local ID='' VERSION_CODENAME='' PRETTY_NAME='this system' file=${LAB_OS_RELEASE:-/etc/os-release}
 	[ ! -e "$file" ] || eval "$(grep -E '^(ID|VERSION_CODENAME|PRETTY_NAME)=' "$file")"
@@ -42,7 +42,7 @@ debian_suite() {
 
 is_debian() { (debian_suite) >/dev/null 2>&1; }
 
-# lab_lock NAME: held until this process ends; fd 9.
+# lab_lock NAME: take a lock on fd 9, and hold it until lab_unlock or exit.
 lab_lock() {
 	mkdir -p "$CACHE"
 	exec 9>"$CACHE/.lock-$1"
@@ -58,7 +58,7 @@ use_ccache() {
 	[[ $PATH == /usr/lib/ccache:* ]] || PATH=/usr/lib/ccache:$PATH
 }
 
-# busy PID WHAT FILE: a line every 10 s on what FILE (its log) says, until PID ends.
+# busy PID WHAT FILE: wait for PID, and print a progress line from its log FILE every 10 s.
 busy() {
 	local pid=$1 what=$2 log=$3 t0=$SECONDS n=0
 	while kill -0 "$pid" 2>/dev/null; do
@@ -69,14 +69,14 @@ busy() {
 	wait "$pid"
 }
 
-# What a healthy kernel never logs.
+# Patterns that a healthy kernel never logs.
 LAB_SPLATS='BUG:|WARNING:|Oops|Kernel panic|unreferenced object|suspected memory leaks'
 LAB_SPLATS+='|general protection fault|refcount_t:|UBSAN:|KASAN:|KCSAN:|INFO: task .* blocked'
 LAB_SPLATS+='|rcu: INFO:|detected stall|soft lockup|Unable to handle|kernel BUG at|INFO: trying to register'
 LAB_SPLATS+='|Segfault with no mm|Kernel mode fault|workqueue lockup|list_(add|del) corruption|ODEBUG:'
 
-# splats EXPECT FILE...: lines of a kernel log that are none of the patterns (extended
-# regular expressions, one a line) in the file EXPECT, and bad. Status 0 if there are any.
+# splats EXPECT FILE...: print the kernel log lines that match LAB_SPLATS but none of the extended
+# regular expressions in the file EXPECT (one per line). Succeeds if there are any.
 splats() {
 	local expect=$1
 	shift
@@ -87,8 +87,8 @@ splats() {
 	fi
 }
 
-# verdict CTL STATUS: the run's exit code, from what the guest left in the directory CTL
-# (rc, klog, dmesg, leaks, expect) and STATUS of the emulator; shows the log if it is bad.
+# verdict CTL STATUS: return the run's exit code, based on the emulator's STATUS and the guest's
+# files in CTL (rc, klog, dmesg, leaks, expect). Prints the kernel log after an abnormal end.
 verdict() {
 	local ctl=$1 status=$2 log=$1/klog
 	touch "$ctl/expect" "$ctl/leaks" "$ctl/klog"
@@ -113,8 +113,8 @@ verdict() {
 	return "$LAB_OFF"
 }
 
-# command_file CTL SCRIPT ARGS...: what the guest is to run, in the caller's directory,
-# with the variables in the array ENVS, every word quoted.
+# command_file CTL SCRIPT ARGS...: write CTL/cmd, which makes the guest run SCRIPT in the caller's
+# directory with the variables in the array ENVS. Every word is quoted.
 command_file() {
 	local ctl=$1 v
 	shift
@@ -132,7 +132,7 @@ command_file() {
 	} >"$ctl/cmd"
 }
 
-# script_path NAME: absolute, as the guest sees the host's files at the same place.
+# script_path NAME: print the script's absolute path, which is the same in the guest.
 script_path() {
 	local p
 	p=$(readlink -f -- "$1") || die "no such script: $1"

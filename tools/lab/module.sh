@@ -7,7 +7,7 @@
 #   KERNEL     as in kernel.sh: um, um-debug, kcsan, oldest, 6.1, 6.12, rt, newest, arm64, ppc64el,
 #              arm64-16k, s390x; stock is 6.1, and stock-X is X
 #   --faults   adds the fault hooks, and the mutants of tests/mutants
-#   --separate compiles file by file, and not each floor as one unit
+#   --separate compiles file by file, and not each layer as one unit
 #   --sparse   runs sparse on each file whose object changed since sparse last accepted it
 #   --strict   fails on a warning, also on one that an earlier build has shown
 #
@@ -33,7 +33,7 @@ case $name in
 um | um-debug | kcsan) vars=$("$LAB/kernel.sh" "$name") ;;
 *) vars=$("$LAB/kernel.sh" headers "$name") ;;
 esac
-# Without the commit, or each commit would link the module again.
+# Omit the commit id from the version, or every commit would relink the module.
 args+=("RAFT_MODULE_VERSION=$("$top/tools/dist/version.sh" --number)")
 KDIR='' ARCH=''
 eval "$vars"

@@ -6,11 +6,11 @@
 #     eth0 |           eth0 |
 #   ------- v1 - br0 - v2 ------- ...   all of br0 and v<I> in the namespace labbr
 #
-#   lab_net_up N      makes it, ready to use (no DAD to wait for); quiet
-#   lab_net_down      removes it and whatever runs in no other namespace
+#   lab_net_up N      creates the network, ready to use (no DAD to wait for)
+#   lab_net_down      deletes the namespaces, which also stops their groups
 #   lab_in I CMD...   runs CMD in n<I>, with the /sys of that namespace
 
-# A process costs 20 ms in a guest, so these functions start as few as they can.
+# Starting a process costs 20 ms in a guest, so these functions start as few as they can.
 
 # lab_node_up I [OPTION of ip...]: gives eth0 the addresses of node I.
 lab_node_up() {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# selftest.sh [um] [debug] [vm] [vde] [6.12] - does the lab work here? TAP on stdout; all
-# of it takes some five minutes once the kernels are in the cache.
+# selftest.sh [um] [debug] [vm] [vde] [6.12] - checks that the lab works on this host. TAP on
+# stdout. A full run takes about five minutes once the kernels are cached.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -12,7 +12,7 @@ trap 'exit 143' TERM
 # shellcheck source=tests/tap.sh
 . "$LAB/../../tests/tap.sh"
 
-# exits_with NAME EXPECTED CMD...: CMD exits with EXPECTED; its output goes to $tmp/log.
+# exits_with NAME EXPECTED CMD...: CMD must exit with EXPECTED; its output goes to $tmp/log.
 exits_with() {
 	local name=$1 want=$2 rc=0 t0=$SECONDS
 	shift 2
@@ -24,7 +24,7 @@ exits_with() {
 	fi
 }
 
-# script NAME: stdin is a guest script.
+# script NAME: save stdin as an executable guest script.
 script() {
 	{
 		echo '#!/bin/bash'
@@ -84,7 +84,7 @@ write_module() {
 	EOF
 }
 
-# module KERNEL...: builds the module for a kernel; $ko is what to load.
+# module KERNEL...: build the test module for a kernel, and set $ko to its path.
 module() {
 	local KVER ARCH KDIR paths
 	[ -d "$tmp/module" ] || write_module
@@ -163,7 +163,7 @@ write_scripts() {
 	EOF
 }
 
-# until_there FILE: a guest made it; gives up after two minutes.
+# until_there FILE: wait up to two minutes for FILE to appear.
 until_there() {
 	for _ in $(seq 600); do
 		[ ! -e "$1" ] || return 0
@@ -173,7 +173,7 @@ until_there() {
 	return 1
 }
 
-# What both machines must do: guest RUNNER...
+# common TAG RUNNER...: the tests that both um.sh and vm.sh must pass.
 common() {
 	local tag=$1
 	shift
@@ -222,15 +222,15 @@ test_vm() {
 	exits_with "vm: the disk kept it" 0 "$LAB/vm.sh" --disk "$tmp/disk.img" "$tmp/disk" read
 }
 
-# What vm.sh does with a machine that does not come to the script. Only those that never
-# would have a short limit.
+# Test how vm.sh handles a boot that never reaches the script. Only boots that cannot succeed get a
+# short time limit.
 test_vm_hangs() {
 	local pid never=(--append "rdinit=/none root=/dev/none rootwait")
 	exits_with "vm: a boot that hangs is tried three times" 124 \
 		logged env RAFT_BOOT_LIMIT=5 "$LAB/vm.sh" "${never[@]}" "$tmp/args"
 	exits_with "vm: and that is said" 0 said 3 2
 
-	# Paused by its monitor: this boot hangs, the next one does not.
+	# Pause QEMU through its monitor, so that this boot hangs but the retry succeeds.
 	rm -f "$tmp/mon" "$tmp/pid"
 	logged env RAFT_BOOT_LIMIT=90 "$LAB/vm.sh" --monitor "$tmp/mon" --pidfile "$tmp/pid" "$tmp/exit" 42 &
 	pid=$!
@@ -251,7 +251,7 @@ test_vm_hangs() {
 
 logged() { "$@" >"$tmp/vm.log" 2>&1; }
 
-# said HANGS BOOTS: so often, of what was logged.
+# said HANGS BOOTS: check that vm.sh logged this many hangs and reboots.
 said() {
 	cat "$tmp/vm.log"
 	[ "$(grep -c '^vm.sh: the machine hangs' "$tmp/vm.log")" = "$1" ] &&

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# shell.sh [um|stock] - owns `make shell`: boots one virtual machine with the three nodes of the
+# shell.sh [um|stock] - runs `make shell`: boots one virtual machine with the three nodes of the
 # quick start, and gives the user a shell that can move between them.
 #
 # stock (default) is Debian's own kernel in QEMU; um is User-mode Linux, up in two seconds

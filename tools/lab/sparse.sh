@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# sparse.sh OPTION... FILE.c - sparse for kbuild's CHECK, which skips a file that it accepted
-# after the file's object was built. kbuild's own C=1 would also skip the files that a build
-# without sparse has compiled.
+# sparse.sh OPTION... FILE.c - a sparse wrapper for kbuild's CHECK. It skips a file that has passed
+# since its object was last built. kbuild's own C=1 would also skip files that were compiled by a
+# build without sparse.
 file=${*: -1}
 [[ $file == *.c ]] || exec sparse "$@"
 stamp=${file%.c}.sparse

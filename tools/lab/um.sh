@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# um.sh - owns one run of a script, as root, under User-mode Linux (one CPU, 0.5 s).
+# um.sh - runs a script as root under User-mode Linux, on one CPU. The overhead is about 0.5 s.
 #
 #   um.sh [options] SCRIPT [ARGS]
 #   -d, --debug        the kernel with KASAN, lockdep, kmemleak
@@ -12,13 +12,13 @@
 #   --time-travel      simulated time: sleeping costs nothing
 #   --no-leaks         do not wait 5 s for kmemleak at the end (debug)
 #   -i                 interactive; SCRIPT defaults to a shell
-#   -v                 the kernel log to stderr while it runs
-#   --append WORDS     to the kernel's command line
+#   -v                 copy the kernel log to stderr while it runs
+#   --append WORDS     add WORDS to the kernel's command line
 #
 # The guest sees the host's files (writes stay in its memory) and runs SCRIPT in the
 # caller's directory; stdout is what it prints. Exit code: the script's, or 125 if the
 # kernel died or logged a BUG, WARNING, leak ..., 124 timed out, 123 switched off.
-# Expected lines: the script appends regular expressions to the file $LAB_EXPECT.
+# To allow a kernel message, the script appends a regular expression to the file $LAB_EXPECT.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -55,7 +55,7 @@ eval "$paths"
 ctl=$(mktemp -d)
 pid=
 cleanup() {
-	local uml		# a session of its own, with a process for each of the guest's
+	local uml		# UML has its own session, with one host process per guest process
 	uml=$(cat "$ctl/um/pid" 2>/dev/null) || :
 	[ -z "$pid" ] || { kill "$pid" && wait "$pid"; } 2>/dev/null || :
 	[ -z "$uml" ] || kill -KILL -- "-$uml" 2>/dev/null || :
@@ -68,7 +68,7 @@ trap 'trap "" TERM HUP; exit 143' TERM HUP
 mkdir "$ctl/out"
 command_file "$ctl" "$script" "$@"
 
-# UML keeps the guest's memory in a file that must fit.
+# UML keeps the guest's memory in a file. Use /dev/shm if it has enough room.
 ram_dir() {
 	local free
 	free=$(df -Pm /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }')
@@ -96,7 +96,7 @@ TMPDIR=$(ram_dir)
 export TMPDIR GLIBC_TUNABLES=glibc.pthread.rseq=0
 t0=$SECONDS
 
-# Through pipes: UML makes what it prints to non-blocking. The kernel's log is ttyS0.
+# Give UML pipes, because it makes its output descriptors non-blocking. The kernel logs to ttyS0.
 if [ -n "$tty" ]; then
 	con0=fd:0,fd:1 relay=
 	exec 4>&1 5<&0

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# vde.sh start|stop DIR - owns an Ethernet switch in DIR for several vm.sh --nic vde:DIR;
+# vde.sh start|stop DIR - runs a virtual Ethernet switch in DIR for several vm.sh --nic vde:DIR;
 # frames never leave the host's unix sockets.
 set -eu
 . "$(dirname "$0")/lib.sh"

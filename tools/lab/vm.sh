@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# vm.sh - owns one run of a script, as root, under a Debian kernel in QEMU.
+# vm.sh - runs a script as root under a Debian kernel in QEMU.
 #
 #   vm.sh [options] SCRIPT [ARGS]
 #   --kernel NAME      stock (Debian 12's 6.1, default), or another stock-X of kernel.sh.
@@ -9,32 +9,31 @@
 #   -t, --timeout S    default 600        -o, --out DIR      writable there as /mnt/out
 #   -e, --env N[=V]    a variable for the script (repeated)
 #   --disk FILE        raw image: /dev/vda, vdb, ... (repeated)
-#   --nvme FILE        the same, as a disk that writes through its cache when asked to (FUA),
-#                      which virtio does not: /dev/nvme0n1, nvme1n1, ... (repeated)
-#   --nic vde:DIR      on the switch that vde.sh made in DIR: eth0, eth1, ... (repeated)
-#   --mac MAC          of the --nic before it
+#   --nvme FILE        raw image as an NVMe disk, which supports FUA writes,
+#                      unlike virtio: /dev/nvme0n1, nvme1n1, ... (repeated)
+#   --nic vde:DIR      a NIC on the switch that vde.sh made in DIR: eth0, eth1, ... (repeated)
+#   --mac MAC          address of the preceding --nic
 #   --monitor SOCK     QEMU's monitor: echo quit | socat - unix:SOCK is a hard power-off
 #   --pidfile FILE     QEMU's process id: kill -9 is a hard power-off, too
-#   --count            one processor, whose clock advances 1 ns for each instruction and skips
+#   --count            one CPU, whose clock advances 1 ns for each instruction and skips
 #                      idle time, also while it waits for a file of the host; never with KVM
 #   --plugin FILE,ARGS a QEMU plugin
 #   -i                 interactive; SCRIPT defaults to a shell
-#   -v                 the kernel log to stderr while it runs
-#   --without FEATURES of the emulated processor, as sse4.2,pclmulqdq
-#   --append WORDS     to the kernel's command line
+#   -v                 copy the kernel log to stderr while it runs
+#   --without FEATURES CPU features to disable, such as sse4.2,pclmulqdq
+#   --append WORDS     add WORDS to the kernel's command line
 #
 # The guest sees the host's files (writes stay in its memory) and runs SCRIPT in the
 # caller's directory; stdout is what it prints. Exit code: the script's, or 125 if the
 # kernel died or logged a BUG, WARNING, stall ..., 124 timed out, 123 switched off.
-# Expected lines: the script appends regular expressions to the file $LAB_EXPECT.
+# To allow a kernel message, the script appends a regular expression to the file $LAB_EXPECT.
 # Emulates (TCG) unless RAFT_KVM=1.
 #
-# A machine that has not come to the script and logs nothing for RAFT_BOOT_LIMIT seconds
-# (180; 10 are normal for all of the boot) hangs. That says nothing about what the script
-# tests: what it is at goes to stderr, and it is booted once more, at most twice; then it
-# is timed out. Nothing is ever repeated once the script runs, or if somebody else ended
-# QEMU. So --pidfile may name another process after a while: who switches off a machine
-# that may still boot, ends vm.sh too.
+# A boot counts as hung if the kernel logs nothing for RAFT_BOOT_LIMIT seconds before the script
+# starts (default 180; a normal boot takes 10). That is not the script's fault, so vm.sh prints
+# diagnostics to stderr and retries up to twice before it reports a timeout. It never retries once
+# the script runs, or if someone else killed QEMU. A retry changes the PID in --pidfile, so to power
+# off a machine that may still be booting, kill vm.sh too.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -51,7 +50,7 @@ add_disk() { # add_disk DEVICE FILE
 	disks=$((disks + 1))
 }
 
-# The network card's -device is the last word of dev until --mac or the end.
+# Leave the NIC's -device argument last in dev, where set_mac replaces it.
 add_nic() {
 	local dir=${1#vde:}
 	[ "$dir" != "$1" ] || die "--nic vde:DIR, not $1"
@@ -121,8 +120,8 @@ pidfile=${pidfile:-$ctl/pid}
 [ -z "$tty" ] || ENVS=("TERM=${TERM:-linux}" ${ENVS[@]+"${ENVS[@]}"})
 command_file "$ctl" "$script" "$@"
 
-# Each open of a file of the host is a dialogue with QEMU, even if its pages are cached. That
-# doubles the cost of starting a program. So guest-init copies the common ones into memory.
+# Opening a host file takes a round trip to QEMU, even if its pages are cached. That doubles the
+# cost of starting a program, so guest-init copies the common programs into memory.
 common_programs() {
 	local programs
 	mapfile -t programs < <(type -P awk bash cat cmp cut diff dmesg dmsetup grep head insmod ip \
@@ -158,10 +157,9 @@ elif grep -qw constant_tsc /proc/cpuinfo; then
 	# host, so pass the frequency, which on x86 is half the BogoMIPS.
 	append+=$(awk '$1 == "bogomips" { printf " tsc_early_khz=%d", $3 * 500; exit }' /proc/cpuinfo)
 fi
-# norandmaps: TCG keeps what it translated by physical page and virtual address. With each
-# process at other addresses a page of a library has thousands of translations after a
-# while, and when it becomes something else each store to it looks for them: clearing such a
-# page has taken 7 s, in which that processor did nothing else.
+# norandmaps: TCG caches translations by physical page and virtual address. With address
+# randomization, a library page collects thousands of translations. When the page is reused, each
+# store searches them all, so clearing one such page can block a CPU for 7 s.
 words="console=$console loglevel=5 panic=-1 oops=panic net.ifnames=0 nokaslr mitigations=off"
 words+=" norandmaps no_timer_check tsc=reliable random.trust_cpu=on rcupdate.rcu_cpu_stall_timeout=60"
 words+=" watchdog_thresh=60 softlockup_panic=1 cryptomgr.notests sysrq_always_enabled"
@@ -181,7 +179,7 @@ else
 	relay=$!
 fi
 
-# switch_on: QEMU in the background. Its first serial line takes the keys of explain.
+# switch_on: start QEMU in the background. explain sends SysRq keys to its first serial port.
 switch_on() {
 	t0=$SECONDS status=0
 	timeout ${tty:+--foreground} -k 5 "$timeout" "${qemu[@]}" "${accel[@]}" -smp "$smp" -m "$mem" \
@@ -194,8 +192,8 @@ switch_on() {
 	pid=$!
 }
 
-# booted: until guest-init begins with the script or QEMU is gone; fails if the kernel's log
-# stands still for too long. On a busy host all of a boot may take longer than that.
+# booted: wait until the script starts or QEMU exits. Fails if the kernel log is silent for too
+# long. The limit is not on the whole boot, which may take longer on a busy host.
 booted() {
 	local last=$SECONDS
 	until [ -e "$ctl/started" ]; do
@@ -208,9 +206,9 @@ booted() {
 
 monitor() { printf '%s\n' "$@" | timeout 10 socat -t 1 - "unix:$ctl/monitor" | tr -d '\r' | grep -av '^(qemu)'; }
 
-# explain: what a machine that hangs is at: QEMU's threads, the processors and their timers,
-# twice, a second apart; from its kernel, if it answers to SysRq, the processors' stacks (l)
-# and those of tasks that wait in the kernel (w), for all of which loglevel 8 is needed.
+# explain: print diagnostics for a hung machine: two samples of QEMU's threads and the CPUs, a
+# second apart, and the CPUs' timers. If the kernel responds to SysRq, set log level 8 and dump the
+# stacks of the CPUs (l) and of blocked tasks (w).
 explain() {
 	local key
 	for _ in 1 2; do
@@ -228,11 +226,11 @@ explain() {
 	tail -n 200 "$ctl/klog"
 }
 
-# boot_again: ends a machine that hangs; fails if it must not be booted once more.
+# boot_again: kill a hung machine. Fails if the boot must not be retried.
 boot_again() {
 	say "the machine hangs: not at the script after $((SECONDS - t0)) s, and its kernel logs nothing"
 	explain 2>&1 | sed 's/^/# /' >&2
-	# Failing, somebody else was faster.
+	# If this fails, someone else has already killed QEMU.
 	kill -KILL "$(cat "$pidfile")" 2>/dev/null || return
 	wait "$pid" 2>/dev/null || status=$?
 	pid='' boots=$((boots - 1))

@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# agent.sh NODES... - runs in the guest of the demo: makes the network and the disk ready
-# and loads the module, then carries out what demo.sh asks for through files in /mnt/out:
+# agent.sh NODES... - runs in the demo's guest. It sets up the network and the disk, loads the
+# module, and then executes the requests that demo.sh writes to /mnt/out:
 #
-#   N.cmd (a script) -> N.out, N.err, at last N.rc, its exit code
+#   N.cmd (a script) -> N.out, N.err, and finally N.rc with the exit code
 #
-# With three nodes they are the namespaces n1 to n3 of this machine; with one node I this
-# machine is the node, eth0 its network card.
+# With three NODES, these are the namespaces n1 to n3 of this machine. With one, the machine itself
+# is the node, and uses its own eth0.
 set -u
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 q=/mnt/out
@@ -29,17 +29,17 @@ prepare() {
 	raft_load
 }
 
-answer() { # answer REQUEST, a path without its ending
-	# Not before a ||, where set -e would mean nothing.
+answer() { # answer REQUEST: REQUEST is a path without its extension
+	# Do not put || after this subshell, because that would disable set -e inside it.
 	# shellcheck disable=SC1090
 	( set -e; . "$1.run" ) >"$1.out" 2>"$1.err"
 	echo $? >"$1.rc.new"
 	mv "$1.rc.new" "$1.rc"
 }
 
-# --- What the demo asks for ------------------------------------------------
+# --- Helpers for requests --------------------------------------------------
 
-# wait_other I OLD: until node I knows a leader that is not OLD; prints it and its term.
+# wait_other I OLD: wait until node I has a leader other than OLD. Prints the leader and the term.
 wait_other() {
 	local leader
 	other() {
@@ -55,7 +55,7 @@ role_of() {
 
 prepare "$@" || { echo "$?" >"$q/failed"; exit 1; }
 touch "$q/ready"
-# It waits on a silent pipe: starting sleep so often would keep an emulated processor busy.
+# Sleep by reading an idle pipe. Starting sleep(1) this often would keep an emulated CPU busy.
 exec {silent}<> <(:)
 while :; do
 	for cmd in "$q"/*.cmd; do

@@ -1,20 +1,22 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # what the caller sets is listed below
-# machines.sh - owns the virtual machines of a story that is told on the host, and how
-# a node in them is asked to do something; source it after lib.sh.
+# machines.sh - lets a script on the host boot virtual machines and run commands on their nodes.
+# Source it after lib.sh. The caller defines:
 #
-#   $VMS 1 or 3    $NODES (1 2 3)    $tmp for everything    $ko raft.ko    $top the work tree
-#   machine_trouble TEXT      what to do when a machine died or a node could not; exits
+#   $VMS 1 or 3    $NODES (1 2 3)    $tmp scratch directory    $ko raft.ko    $top the work tree
+#   machine_trouble TEXT      called if a machine dies or a command fails; must exit
 #
-#   machines_new              empty disks, the switch; the numbers are in $machines
+# This file provides:
+#
+#   machines_new              creates empty disks and the switch; lists the VMs in $machines
 #   switch_on VM    wait_ready VM...    power_off VM    machines_off
 #   ask NODE SCRIPT    learn NODE SCRIPT (to $REPLY)    send NODE SCRIPT, answer NODE N
 #
-# What a SCRIPT can use is in agent.sh and cluster.sh.
+# A SCRIPT can call the functions of agent.sh and cluster.sh.
 
-pids=()					# of each machine's vm.sh
-request=0				# number of the last one
+pids=()					# PID of each machine's vm.sh
+request=0				# number of the last request
 machines=()
 
 machines_new() {
@@ -39,8 +41,7 @@ machines_off() {
 
 vm_of() { if [ "$VMS" = 1 ]; then echo 1; else echo "$1"; fi; }
 
-# Hard: the emulator is killed, nothing is synced, nobody is told. Then vm.sh, which could
-# boot it again.
+# A hard power-off: kill QEMU without a sync or a warning. Then kill vm.sh, which might reboot it.
 power_off() {
 	local pidfile=$tmp/vm$1/pid
 	[ ! -s "$pidfile" ] || kill -KILL "$(cat "$pidfile")" 2>/dev/null || :
@@ -49,7 +50,7 @@ power_off() {
 	unset "pids[$1]"
 }
 
-switch_on() { # switch_on VM: in the background
+switch_on() { # switch_on VM: start booting, without waiting
 	local vm=$1 opt=(-smp 2 -m 768) nodes=("${NODES[@]}")
 	if [ "$VMS" = 3 ]; then
 		opt=(-smp 1 -m 512 --nic "vde:$tmp/vde" --mac "52:54:00:77:00:0$vm")
@@ -73,12 +74,12 @@ wait_ready() {
 			fi
 			sleep 0.2
 		done
-		grep -a '^vm.sh:' "$tmp/vm$vm.log" >&2 || :	# it may have booted more than once
+		grep -a '^vm.sh:' "$tmp/vm$vm.log" >&2 || :	# show any boot retries
 	done
 }
 
-# ask NODE SCRIPT: runs it where the node is; its stdout. asking is the same, later:
-# send NODE SCRIPT, number of the request in $request; answer NODE REQUEST.
+# ask NODE SCRIPT runs SCRIPT on the node's machine, and prints its stdout. For an asynchronous
+# call, send NODE SCRIPT sets $request, and answer NODE REQUEST waits for the result.
 send() {
 	local dir
 	dir=$tmp/vm$(vm_of "$1")
@@ -110,5 +111,5 @@ ask() {
 	cat "$tmp/answer"
 }
 
-# $request would be lost in a subshell: the answer goes to the variable REPLY.
+# Like ask, but stores the output in REPLY. $(ask ...) would lose the update of $request.
 learn() { ask "$1" "$2" >"$tmp/reply" && REPLY=$(cat "$tmp/reply"); }

@@ -21,7 +21,7 @@ node() {
 		[[ $- != *i* ]] || history -a
 		enter_node "$1" bash --rcfile "$TOP/tools/lab/demo/shell-rc.sh" -i
 	elif [ /dev/stdout -ef /dev/raft ]; then
-		# The calling shell has opened the device, so that file would write on the caller's node.
+		# The caller opened /dev/raft in its own namespace, so reopen it on node I.
 		(enter_node "$1" bash -c '"$@" >/dev/raft' node "${@:2}")
 	else
 		(enter_node "$@")

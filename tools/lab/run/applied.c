@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * applied.c - proposals and their outcomes, and the state of the state machines.
+ * applied.c - tracks proposals, their outcomes, and the commands that each node has applied.
  *
- * For other requests see ask.c.  Applied commands are read from /dev/raft of each node, from the
- * start.  A proposal is found there by (origin, incarnation, serial), which also gives its index.
- * Otherwise it is pending, or unknown once its origin is gone.
+ * For other requests see ask.c.  Applied commands are read from each node's /dev/raft, from the
+ * start.  Matching a record by (origin, incarnation, serial) gives a proposal's index.  A proposal
+ * without a record is pending, or has an unknown outcome once its origin has crashed or failed.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -53,8 +53,8 @@ void run_records(struct run *r, u32 id, run_record_fn fn, void *ctx)
 	while ((n = read(fd, buffer, sizeof(buffer))) > 0)
 		walk(r, id, buffer, (size_t)n, fn, ctx);
 	/*
-	 * A failed node does not serve reads, so its applied commands are unknown.  The records of
-	 * a witness end where it has no command.
+	 * A failed node returns EIO, so its applied commands are unknown.  A witness returns
+	 * EOPNOTSUPP at the first entry whose command it lacks.
 	 */
 	if (n < 0 && errno != EAGAIN && errno != EIO && errno != EOPNOTSUPP)
 		fail(r, "node %u: read: %s", id, strerror(errno));
@@ -91,11 +91,11 @@ char *run_applied(struct run *r, u32 id)
 }
 
 /**
- * run_prop_add() - a place for a proposal, read, change or transfer
+ * run_prop_add() - allocate a slot for a proposal, read, change or transfer
  * @r: the run
- * @d: its directive; its name is free afterwards
+ * @d: the directive; an earlier request with the same name loses that name
  *
- * Return: the place.  If there is none, the scenario is skipped.
+ * Return: the slot.  If the table is full, the scenario is skipped.
  */
 struct run_prop *run_prop_add(struct run *r, const struct scn_dir *d)
 {
@@ -122,7 +122,7 @@ static void propose_one(struct run *r, const struct scn_dir *d, u32 k)
 	size_t len;
 	int err;
 
-	/* No zeros after the NUL: half of the command must not look like all of it. */
+	/* Pad with nonzero bytes, so that a partly written command does not look complete. */
 	memset(data, 'x', d->size < sizeof(data) ? d->size : sizeof(data));
 	len = (size_t)(d->count ? snprintf(data, 256, "%s%u", d->word, k) :
 				  snprintf(data, 256, "%s", d->word));
@@ -144,7 +144,7 @@ static void propose_one(struct run *r, const struct scn_dir *d, u32 k)
 }
 
 /**
- * run_propose() - commands proposed at a node, without waiting
+ * run_propose() - propose commands on a node, without waiting
  * @r: the run
  * @d: the directive
  */
@@ -156,7 +156,7 @@ void run_propose(struct run *r, const struct scn_dir *d)
 		skip(r, "a proposal at a paused node waits for its thread");
 	if (r->node[d->id].witness)
 		skip(r, "a witness does not show what became of a proposal");
-	/* They may come too fast for the node, and that is a matter of chance. */
+	/* Whether the node accepts this many non-blocking proposals would depend on timing. */
 	if (d->count > RAFT_MAX_PENDING)
 		skip(r, "more than %u proposals at once: callers here do not wait",
 		     RAFT_MAX_PENDING);
@@ -186,7 +186,7 @@ static void note_record(void *ctx, const struct raft_record *rec,
 }
 
 /**
- * run_outcomes() - find out which proposals are applied, in the logs of their origins
+ * run_outcomes() - update pending requests from their replies and their origins' logs
  * @r: the run
  */
 void run_outcomes(struct run *r)
@@ -210,7 +210,7 @@ void run_outcomes(struct run *r)
 }
 
 /**
- * run_outcomes_lost() - an origin is gone, so its pending proposals stay unknown
+ * run_outcomes_lost() - mark the pending proposals of a crashed or failed node as unknown
  * @r: the run
  * @id: the origin
  */
@@ -245,11 +245,11 @@ static void count_record(void *ctx, const struct raft_record *rec,
 }
 
 /**
- * run_invariants() - rules that must hold after every scenario
+ * run_invariants() - check the invariants that must hold after every scenario
  * @r: the run
  *
- * The applied commands of one node are a prefix of those of another (state machine safety).  An
- * acknowledged command is in the longest list exactly once, and a refused one in none.
+ * Of any two nodes, one must have applied a prefix of the other's commands (state machine safety).
+ * The longest list must have each acknowledged command, and no command twice.
  */
 void run_invariants(struct run *r)
 {

@@ -2,9 +2,9 @@
 /*
  * ask.c - reads, membership changes and transfers, and the answers that their callers get.
  *
- * Each ioctl waits until it is decided.  So each has a thread of its own, which only makes the call
- * and stores the answer.  Only the main thread looks at answers and ends a scenario.  run_ask_end()
- * waits for all callers, after their nodes were stopped.
+ * These ioctls block until the request is decided, so each runs in its own thread, which only
+ * stores the result.  Only the main thread inspects results or ends a scenario.  run_ask_end()
+ * joins the threads after their nodes have been stopped.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -20,15 +20,15 @@
 #define HAND_OVER_NS	(RUN_DELAY_US * NS_PER_US / 10)
 
 /**
- * struct run_ask - a caller that waits
- * @thread: its thread
+ * struct run_ask - a blocking request
+ * @thread: the thread that makes the call
  * @d: directive with the request
  * @fd: /dev/raft, attached to the group that is asked
- * @floor: read: an index that was acknowledged when it began
+ * @floor: read: highest index acknowledged before the read began
  * @done: the following fields are valid
  * @error: 0 or negative errno
  * @outcome: change: RAFT_OUTCOME_*
- * @index: of the read or of the new configuration
+ * @index: the read index, or the index of the new configuration
  */
 struct run_ask {
 	pthread_t thread;
@@ -83,7 +83,7 @@ static void *caller(void *arg)
 	return NULL;
 }
 
-/* The highest index that a caller was told. */
+/* The highest index that has been acknowledged to any caller. */
 static u64 acknowledged(struct run *r)
 {
 	u64 index = 0;
@@ -96,7 +96,7 @@ static u64 acknowledged(struct run *r)
 	return index;
 }
 
-/* Requests that the ioctls cannot express. */
+/* Skip the scenario if the ioctls cannot express this request. */
 static void check(struct run *r, const struct scn_dir *d)
 {
 	if (d->op == SCN_MEMBER && d->change->item[0].op == RAFT_OP_ADDRESS)
@@ -106,7 +106,7 @@ static void check(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_ask() - a read, change or transfer, without waiting for its outcome
+ * run_ask() - start a read, change or transfer, without waiting for its outcome
  * @r: the run
  * @d: the directive
  */
@@ -137,7 +137,7 @@ void run_ask(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_ask_answer() - look for the answer of a request
+ * run_ask_answer() - collect the result of a request, if it has one
  * @r: the run
  * @p: the request, undecided
  */
@@ -164,7 +164,7 @@ void run_ask_answer(struct run *r, struct run_prop *p)
 }
 
 /**
- * run_ask_lost() - the node of an undecided request is gone
+ * run_ask_lost() - end a pending request whose node has crashed or failed
  * @p: the request
  */
 void run_ask_lost(struct run_prop *p)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * cond.c - conditions of expect and await, asked of the running module.
+ * cond.c - evaluates the conditions of "expect" and "await" on the running module.
  *
  * Roles, terms and indexes come from RAFT_IOC_STATUS, logs from the debugfs file
- * "core", what is applied from /dev/raft.  Changes nothing.
+ * "core", and applied commands from /dev/raft.  Changes nothing.
  */
 #include <ctype.h>
 #include <stdarg.h>
@@ -39,7 +39,7 @@ static bool counts(struct run *r, u32 id, struct raft_ioc_status *st)
 	return !st->failed;
 }
 
-/* The status of a node, and a bit for each member that it knows. */
+/* Get a node's status.  Returns a bit mask of the members in its configuration. */
 static u64 members(struct run *r, u32 id, struct raft_ioc_status *st,
 		   struct raft_ioc_peer peers[RAFT_NODES_MAX])
 {
@@ -94,7 +94,7 @@ static bool leaders(struct run *r, u32 wanted, char *got, size_t size)
 	return say(n == wanted, got, size, "%u of them", n);
 }
 
-/* Make room for @n terms.  Those that are added are 0. */
+/* Grow the array to hold @n terms, and zero the new elements. */
 static u64 *terms_room(u64 *terms, u64 n, u32 *cap)
 {
 	u32 more = 1024;
@@ -198,7 +198,7 @@ struct latest {
 	u64 last;
 };
 
-/* Prefer a leader, with the latest term.  Without one, prefer the later log. */
+/* Is @a more up to date than @b?  Leaders come first, then higher terms, then longer logs. */
 static bool later(const struct latest *a, const struct latest *b)
 {
 	if (a->leads != b->leads)
@@ -207,8 +207,8 @@ static bool later(const struct latest *a, const struct latest *b)
 }
 
 /*
- * The members of the cluster, as far as they can be known: those of the leader of the latest term.
- * Without a leader: those of the node with the latest log.
+ * Best guess at the current members: the configuration of the leader with the highest term or,
+ * without a leader, of the node with the most up-to-date log.
  */
 static u64 members_now(struct run *r)
 {
@@ -341,7 +341,7 @@ static bool alarm_is(struct run *r, const struct scn_cond *c, char *got, size_t 
 	return say(st.alarm == c->value, got, size, "%s", raft_alarm_name(st.alarm));
 }
 
-/* The configuration in force at a node; a joint one has no list of voters. */
+/* Compare a node's voters or learners with the list.  Voters never match during a joint change. */
 static bool members_are(struct run *r, const struct scn_cond *c, bool learners,
 			char *got, size_t size)
 {
@@ -370,8 +370,8 @@ static bool members_are(struct run *r, const struct scn_cond *c, bool learners,
  * run_cond() - does a condition hold now?
  * @r: the run
  * @c: the condition
- * @got: filled with what is the case
- * @size: bytes of @got
+ * @got: receives the actual state, for the failure message
+ * @size: size of @got
  *
  * Return: true if so.
  */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * exec.c - the directives, one after the other.
+ * exec.c - executes a scenario's directives in order.
  *
- * Time is the guest's simulated clock.  It stands while a thread computes, and jumps while all
- * sleep. netem delays messages, so nothing arrives between directives.  "settle" cannot stop the
- * clock.  It lets short pieces of time pass until nothing moves, about a millisecond in all.
- * Random deadlines are not known here.  So this runner is not for a scenario that fails if a
- * heartbeat falls into that millisecond.
+ * The guest's simulated clock stops while a thread computes, and jumps ahead when all threads
+ * sleep.  netem delays messages, so none arrives between directives.  "settle" cannot stop the
+ * clock: it sleeps in short intervals until the cluster is idle, about a millisecond in all.  The
+ * module's random deadlines are unknown here, so a scenario must tolerate a heartbeat in that
+ * millisecond.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 
 #define QUIET_NS	(5ull * RUN_DELAY_US * NS_PER_US)
 #define NOTICE_NS	(2 * NS_PER_MS)	/* a leader delays the notice of a commit by this much */
-#define SETTLE_MAX	2000		/* pieces of time */
+#define SETTLE_MAX	2000		/* maximum intervals in one "settle" */
 #define AWAIT_STEP	NS_PER_MS
 #define IN_FLIGHT_NS	(3ull * RUN_DELAY_US * NS_PER_US)
 #define LOG_BYTES	(4ull << 20)
@@ -24,7 +24,7 @@
 /**
  * run_now() - the simulated clock
  *
- * Return: ns.
+ * Return: the time in ns.
  */
 u64 run_now(void)
 {
@@ -36,7 +36,7 @@ u64 run_now(void)
 
 /**
  * run_sleep() - let time pass
- * @ns: how much
+ * @ns: duration
  */
 void run_sleep(u64 ns)
 {
@@ -82,7 +82,7 @@ static u64 refused(struct run *r)
 	return sum;
 }
 
-/* Does one node know of more committed entries than another, which may learn of them soon? */
+/* Do the commit indexes differ?  Then a delayed commit notice may still be due. */
 static bool is_uneven(struct run *r)
 {
 	struct raft_ioc_status st;
@@ -100,12 +100,12 @@ static bool is_uneven(struct run *r)
 }
 
 /**
- * run_settle() - let as little time pass as it takes until nothing moves
+ * run_settle() - advance time just until the cluster is idle
  * @r: the run
  *
- * A node has no memory ready for the first long message of another node, and does not wait for it.
- * It refuses the message, which comes again with the next heartbeat.  For a node that joins the
- * first message is long, because it has the configuration.
+ * A node has no buffer ready for a peer's first long message, and does not wait for one.  It drops
+ * the message, which is retransmitted with the next heartbeat.  This affects a joining node, whose
+ * first message is long because it carries the configuration.
  */
 void run_settle(struct run *r)
 {
@@ -222,8 +222,8 @@ static void pause_node(struct run *r, const struct scn_dir *d)
 }
 
 /*
- * A write ends at once here.  If the node is to crash before a message and a write could end, the
- * write must not be on the disk.  So the disk hangs from now on.
+ * Disk writes complete instantly here.  If the scenario crashes a node so soon that its write
+ * should still be in flight, stall that node's disk now.
  */
 static void keep_in_flight(struct run *r, const struct scn_dir *d)
 {
@@ -245,8 +245,8 @@ static void keep_in_flight(struct run *r, const struct scn_dir *d)
 }
 
 /*
- * With nftables it takes time to mend a link, and messages that the cut held back are sent
- * meanwhile.  So a rule that must be there before them is not possible.
+ * With nftables, healing a link takes time, during which messages already flow.  So skip a scenario
+ * that needs a drop or hold rule to apply from the moment of healing.
  */
 static void mends(struct run *r, const struct scn_dir *d)
 {
@@ -401,7 +401,7 @@ static void one(struct run *r, const struct scn_dir *d)
 	todo[d->op](r, d);
 }
 
-/* Every command may be in the log twice.  The rest is for no-ops. */
+/* Size the log to hold every command twice, plus room for no-ops. */
 static u64 log_bytes(const struct scenario *s)
 {
 	u64 bytes = LOG_BYTES;

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# guest.sh RUNNER FILE... - in the guest: namespaces, module, scenarios.
+# guest.sh RUNNER FILE... - in the guest, sets up the network and module, and runs the scenarios.
 # machine: um --time-travel --faults --no-leaks -m 1024
 . "$(dirname "$0")/../netns.sh"
 runner=$1
@@ -8,7 +8,7 @@ shift
 nodes=$("$runner" --count-nodes "$@") || exit 2
 insmod "${RAFT_KO:?}" || exit 2
 lab_net_up "$nodes" || exit 2
-# Who is where is known: no ARP, whose first packet waits for the answer.
+# Use static neighbour entries, so that ARP does not delay the first packet.
 for i in $(seq "$nodes"); do
 	for j in $(seq "$nodes"); do
 		[ "$i" = "$j" ] || echo "neigh replace 10.77.0.$j lladdr $(
@@ -16,7 +16,7 @@ for i in $(seq "$nodes"); do
 		) nud permanent dev eth0"
 	done | ip -n "n$i" -batch - || exit 2
 done
-# The links come up by and by.
+# Give the links time to come up.
 sleep 2
 "$runner" "$nodes" "$@"
 rc=$?

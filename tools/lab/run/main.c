@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * main.c - raft-lab-run FILE...: each scenario on the real module, in turn.
+ * main.c - raft-lab-run: runs each scenario file on the real module.
  *
- * Owns the verdict: one line a file on stdout, "ok", "skip" with the reason, or
- * FILE:LINE: expected ..., got ...; a complaint of the kernel during a file is a
- * failure of that file.  Exit 1 if one failed.
+ * Prints one line per file: "ok", "skip" with the reason, or "FILE:LINE: expected ..., got ...".  A
+ * kernel warning during a scenario fails that scenario.  Exits with 1 if any scenario failed.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +18,7 @@
 
 #include "run.h"
 
-static struct run run;		/* large, and only one at a time */
+static struct run run;		/* static, because it is large */
 static int kmsg = -1;
 static char verdict[1024];
 
@@ -33,7 +32,7 @@ static void conclude(struct run *r, const char *prefix, const char *fmt,
 }
 
 /**
- * skip() - this scenario cannot be run here
+ * skip() - abandon a scenario that this runner cannot run
  * @r: the run
  * @fmt: the reason
  *
@@ -52,9 +51,9 @@ void skip(struct run *r, const char *fmt, ...)
 }
 
 /**
- * fail() - an expectation does not hold
+ * fail() - end the scenario as failed
  * @r: the run
- * @fmt: what was expected, and what is the case
+ * @fmt: what was expected, and what was found
  *
  * Return: never.
  */
@@ -120,7 +119,7 @@ static void reset(struct run *r, const struct scenario *s)
 	}
 }
 
-/* A comment in the scenario says why it means nothing here. */
+/* Skip a scenario that has a "# Not on the module:" comment, and report its reason. */
 static void skip_by_comment(struct run *r, const char *file)
 {
 	static const char word[] = "# Not on the module: ";
@@ -140,7 +139,7 @@ static void skip_by_comment(struct run *r, const char *file)
 static enum run_result run_file(const char *file)
 {
 	struct scenario s = { 0 };
-	static enum run_result result;	/* static, because longjmp() keeps its value then */
+	static enum run_result result;	/* static, so that it survives longjmp() */
 	const char *complaint;
 	u32 i;
 
@@ -179,11 +178,10 @@ static enum run_result run_file(const char *file)
 	return result;
 }
 
-/* Real time, not simulated: a scenario that hangs makes the whole run fail. */
 static void setup(u32 n)
 {
 	mkdir(RUN_DIR, 0755);
-	/* The default of 50 us is half the delay of a message. */
+	/* The default timer slack of 50 us would be half of a message's delay. */
 	prctl(PR_SET_TIMERSLACK, 1);
 	kmsg = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (kmsg < 0) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * net.c - the network: links that are cut, loss, delay, order.
+ * net.c - network faults: cut links, loss, delay and reordering.
  *
  * netem delays every message at each node's eth0, so it stays in flight until time passes.  A link
  * is cut at the sender, so messages in flight still arrive.  The module's fault hook does that,
@@ -17,9 +17,9 @@
 
 #include "run.h"
 
-static u64 longest_delay;	/* ns, since the scenario began */
+static u64 longest_delay;	/* in ns, since the scenario began */
 
-/* A command in the namespace of node @id, quiet; it must work. */
+/* Run a shell command in the namespace of node @id.  An error fails the scenario. */
 static void shell(struct run *r, u32 id, const char *cmd)
 {
 	run_enter(r, id);
@@ -55,9 +55,9 @@ static void weather_apply(struct run *r, u32 id)
 }
 
 /**
- * run_net_open() - take hold of the namespaces n1..nN, which exist
+ * run_net_open() - open the existing namespaces n1..nN
  * @r: the run
- * @n: how many
+ * @n: number of namespaces
  */
 void run_net_open(struct run *r, u32 n)
 {
@@ -90,11 +90,11 @@ static void weather_apply_all(struct run *r)
 }
 
 /**
- * run_net_reset() - whole links and the default delay, as a scenario begins
+ * run_net_reset() - restore all links and the default delay before a scenario
  * @r: the run
  *
- * All scenarios have the same group id and addresses.  So the datagrams of the last one must
- * arrive before a node starts.  netem may delay a duplicate twice.
+ * All scenarios use the same group id and addresses, so the previous scenario's datagrams must
+ * drain before a node starts.  netem may delay a duplicate twice.
  */
 void run_net_reset(struct run *r)
 {
@@ -123,7 +123,7 @@ void run_net_reset(struct run *r)
 }
 
 /**
- * run_net_weather() - change what a net directive names, and keep the rest
+ * run_net_weather() - apply the settings of a "net" directive, and keep the rest
  * @r: the run
  * @net: the new values
  */
@@ -143,11 +143,11 @@ void run_net_weather(struct run *r, const struct scn_net *net)
 }
 
 /**
- * run_net_link() - cut or mend one direction
+ * run_net_link() - cut or restore one direction of a link
  * @r: the run
  * @from: sender
  * @to: receiver
- * @up: mend it
+ * @up: true to restore, false to cut
  */
 void run_net_link(struct run *r, u32 from, u32 to, bool up)
 {
@@ -173,7 +173,7 @@ void run_net_link(struct run *r, u32 from, u32 to, bool up)
  * run_net_cut() - set all links of a sender
  * @r: the run
  * @id: sender
- * @cut: bit b: lost on the way to node b
+ * @cut: bit b is set to drop messages to node b
  */
 void run_net_cut(struct run *r, u32 id, u32 cut)
 {
@@ -184,7 +184,7 @@ void run_net_cut(struct run *r, u32 id, u32 cut)
 }
 
 /**
- * run_net_boot() - a node boots: its hook must know which links are cut
+ * run_net_boot() - tell the fault hook of a newly booted node which links are cut
  * @r: the run
  * @id: node
  */
@@ -239,7 +239,7 @@ void run_net_partition(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_net_heal() - mend all links
+ * run_net_heal() - restore all links
  * @r: the run
  */
 void run_net_heal(struct run *r)

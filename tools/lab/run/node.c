@@ -2,8 +2,8 @@
 /*
  * node.c - a node: its log file, its starts and stops, its fault hook.
  *
- * Owns the files in RUN_DIR and the group RUN_GROUP in each namespace.  No group may be left after
- * a scenario: run_stop() is called for every node.
+ * Manages the files in RUN_DIR and the group RUN_GROUP in each namespace.  No group may outlive its
+ * scenario, so run_stop() is called for every node.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -18,11 +18,11 @@
 #include "run.h"
 
 /**
- * run_node() - the place of a node
+ * run_node() - look up a node
  * @r: the run
  * @id: node id
  *
- * Return: the place.  If this lab has no namespace for the node, the scenario is skipped.
+ * Return: the node.  If this lab has no namespace for the node, the scenario is skipped.
  */
 struct run_node *run_node(struct run *r, u32 id)
 {
@@ -33,7 +33,7 @@ struct run_node *run_node(struct run *r, u32 id)
 }
 
 /**
- * run_alive() - does the node run, with a group that can be asked?
+ * run_alive() - is the node running, with /dev/raft attached to its group?
  * @r: the run
  * @id: node id
  *
@@ -45,11 +45,11 @@ bool run_alive(struct run *r, u32 id)
 }
 
 /**
- * run_node_up() - the place of a node that must be running
+ * run_node_up() - look up a node that must be running
  * @r: the run
  * @id: node id
  *
- * Return: the place.
+ * Return: the node.  If it is stopped, the scenario fails.
  */
 struct run_node *run_node_up(struct run *r, u32 id)
 {
@@ -83,7 +83,7 @@ static void snapshot_path(u32 id, int i, char *path, size_t size)
 	snprintf(path, size, RUN_DIR "/n%u.snap.%d", id, i);
 }
 
-/* The two files for snapshots, as an earlier boot left them. */
+/* Open or create the two snapshot files, keeping their contents from earlier boots. */
 static void snapshots_open(u32 id, struct raft_ioc_start *s)
 {
 	char path[64];
@@ -156,7 +156,7 @@ static void log_preset(struct run *r, u32 id, const char *path)
 	n->preset = false;
 }
 
-/* Make the log file, blank or preset, unless an earlier boot has left it. */
+/* Open the log file.  If no earlier boot has left one, create it blank or from the preset. */
 static int log_open(struct run *r, u32 id)
 {
 	char path[64];
@@ -175,8 +175,8 @@ static int log_open(struct run *r, u32 id)
 }
 
 /**
- * run_address() - the address of a node, also of one without a namespace
- * @m: filled, without flags
+ * run_address() - get a node's address, even if the node has no namespace
+ * @m: receives the id and address, but no flags
  * @id: node id
  */
 void run_address(struct raft_ioc_member *m, u32 id)
@@ -276,7 +276,7 @@ static void start_fill(struct run *r, u32 id, bool fresh,
 	bool proven;
 	u32 i;
 
-	/* A node without the initial members may always have lost a log. */
+	/* A node that starts blank can never rule out that it has lost a log. */
 	proven = r->node[id].member && !r->node[id].forgot &&
 		 !r->opt[SCN_OPT_UNPROVEN];
 	s->flags = RAFT_START_CREATE | (fresh ? RAFT_START_FRESH : 0) |
@@ -344,7 +344,7 @@ static bool stopped_itself(struct run *r, u32 id)
  * run_boot() - start a node from its log
  * @r: the run
  * @id: node id
- * @fresh: as if it had been off longer than any lease
+ * @fresh: start as if the node had been down for longer than any lease
  */
 void run_boot(struct run *r, u32 id, bool fresh)
 {
@@ -379,7 +379,7 @@ void run_boot(struct run *r, u32 id, bool fresh)
 }
 
 /**
- * run_stop() - end the group of a node, if there is one
+ * run_stop() - stop a node, if it is running
  * @r: the run
  * @id: node id
  */
@@ -452,7 +452,7 @@ void run_wipe(struct run *r, u32 id)
  * run_status() - the status of a running node
  * @r: the run
  * @id: node id
- * @st: filled
+ * @st: receives the status
  */
 void run_status(struct run *r, u32 id, struct raft_ioc_status *st)
 {
@@ -479,10 +479,10 @@ bool run_failed(struct run *r, u32 id)
 }
 
 /**
- * run_fault() - one line for the fault hook of a running node
+ * run_fault() - write a command to the fault hook of a running node
  * @r: the run
  * @id: node id
- * @fmt: the line
+ * @fmt: printf format of the command
  */
 void run_fault(struct run *r, u32 id, const char *fmt, ...)
 {
@@ -499,7 +499,7 @@ void run_fault(struct run *r, u32 id, const char *fmt, ...)
 		     strerror(errno));
 }
 
-/* Change a byte of the image, or the last one of the content, if there is one. */
+/* Flip a bit in each snapshot file: in the last byte with @content, otherwise in the image. */
 static void spoil_snapshots(u32 id, bool content)
 {
 	char path[64], byte;
@@ -524,11 +524,11 @@ static void spoil_snapshots(u32 id, bool content)
 }
 
 /**
- * run_disk() - begin or end a fault of a disk
+ * run_disk() - inject or clear a disk fault
  * @r: the run
  * @d: the directive
  *
- * A disk that hangs does so after a boot, too.
+ * A disk stall persists across restarts of the node.
  */
 void run_disk(struct run *r, const struct scn_dir *d)
 {

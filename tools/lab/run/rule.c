@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * rule.c - drop, hold, release, replay: by the fault hook of each sender.
+ * rule.c - implements drop, hold, release and replay with each sender's fault hook.
  *
- * A rule lives in the module, at each node whose messages it may stop, and ends with that node.
- * So a node gets the rules again when it boots.  Messages that a crashed node held are lost.  If a
- * scenario releases them later, it is skipped.
+ * A rule is installed in the module on each sender that it covers, and vanishes when that node
+ * stops.  So the rules are reinstalled on every boot.  Messages held by a crashed node are lost,
+ * and a scenario that releases them later is skipped.
  */
 #include <stdio.h>
 
@@ -45,7 +45,7 @@ void run_rule_add(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_rule_boot() - a node boots: the rules in force apply to it too
+ * run_rule_boot() - install the active rules on a newly booted node
  * @r: the run
  * @id: node id
  */
@@ -65,7 +65,7 @@ void run_rule_boot(struct run *r, u32 id)
 }
 
 /**
- * run_rule_crash() - a node has lost the messages that it held
+ * run_rule_crash() - note that a crashed node has lost the messages that it held
  * @r: the run
  * @id: node id
  */
@@ -83,8 +83,8 @@ void run_rule_crash(struct run *r, u32 id)
  * @r: the run
  * @d: the directive, release or replay
  *
- * They also pass links that were cut later.  The hook knows that.  With nftables the links are
- * mended while they are sent.
+ * Held messages must also cross links that were cut after they were held.  The fault hook allows
+ * that.  With nftables, the links are restored while the messages are sent.
  */
 void run_rule_release(struct run *r, const struct scn_dir *d)
 {
@@ -119,7 +119,7 @@ void run_rule_release(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_rule_heal() - end all drops, but no holds
+ * run_rule_heal() - remove all drop rules, and keep the hold rules
  * @r: the run
  */
 void run_rule_heal(struct run *r)

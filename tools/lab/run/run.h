@@ -3,9 +3,9 @@
  * run.h - raft-lab-run: the scenarios of tests/scenarios on the real module.
  *
  * Runs as root inside a guest with simulated time.  Each node lives in a network namespace of
- * netns.sh (n1, n2, ... on one bridge) and keeps its log in a file on tmpfs.  netem and nftables
- * make the faults of the network, and the module's fault hooks the others.  A scenario that needs
- * something else is skipped with its reason, and nothing in it is left out.
+ * netns.sh (n1, n2, ... on one bridge) and keeps its log in a file on tmpfs.  netem, nftables and
+ * the module's fault hooks inject the faults.  A scenario that needs anything else is skipped as a
+ * whole, with the reason.
  */
 #ifndef _LAB_RUN_H
 #define _LAB_RUN_H
@@ -17,29 +17,29 @@
 #include "../../lib/ioc.h"
 
 #define RUN_MAX_NODES	RAFT_MAX_NODES	/* namespaces n1..n16 at most */
-#define RUN_MAX_PROPS	4096		/* proposals of one scenario */
+#define RUN_MAX_PROPS	4096		/* maximum requests per scenario */
 #define RUN_MAX_RULES	64
 #define RUN_GROUP	"lab"
 #define RUN_GROUP_ID	0x1ab
 #define RUN_PORT	7700
 #define RUN_DIR		"/run/raft-lab"
-#define RUN_DELAY_US	100		/* of a message, as in raft-sim */
+#define RUN_DELAY_US	100		/* message delay, as in raft-sim */
 #define NS_PER_US	1000ull
 #define NS_PER_MS	1000000ull
 #define NS_PER_S	1000000000ull
 
 /**
  * struct run_node - one node, at the index of its id
- * @member: it is in nodes or learners
- * @learner: it is in learners
- * @witness: it is in witnesses
+ * @member: it is an initial member
+ * @learner: it is listed in "learners"
+ * @witness: it is listed in "witnesses"
  * @running: it was started and not stopped, even if it refused its log
  * @booted: it was started at least once
  * @paused: its thread does not run
  * @refused: why it refused its log at the start, negative errno, or 0
- * @fd: /dev/raft in its namespace, attached; -1
+ * @fd: /dev/raft in its namespace, attached; or -1
  * @netns: its namespace
- * @fault: its fault hook; -1
+ * @fault: its fault hook, or -1
  * @cut: bit b: messages from it to node b are lost
  * @preset_log: terms of the preset log, NULL if none
  * @preset_term: preset term
@@ -47,10 +47,10 @@
  * @preset_commit: preset commit index
  * @preset: a preset is not on the disk yet
  * @opt: its own settings, by enum scn_option
- * @has_opt: bit n: @opt[n] counts, not the setting of all nodes
- * @incarnation: of the present boot
+ * @has_opt: bit n: @opt[n] overrides the global setting
+ * @incarnation: number of the current boot
  * @stall_until: the disk hangs until then, ns
- * @forgot: its hard state was damaged, so its log may always be a lost one
+ * @forgot: its hard state was damaged, so it cannot rule out data loss
  */
 struct run_node {
 	bool member;
@@ -80,12 +80,12 @@ struct run_node {
  * struct run_prop - one proposal, read, change or transfer
  * @name: its NAME, NULL if it has none
  * @op: its directive
- * @ask: the caller that waits; NULL for a proposal, and if there is none
+ * @ask: the blocking call; NULL for a proposal, or if the node was down
  * @node: origin
  * @incarnation: boot of the origin
- * @serial: its number there, 0 if it is no proposal
+ * @serial: serial number at the origin, or 0 for other requests
  * @index: where it was applied, or the index that the caller was told; 0 if unknown
- * @outcome: as last seen
+ * @outcome: last known outcome
  */
 struct run_prop {
 	const char *name;
@@ -99,7 +99,7 @@ struct run_prop {
 };
 
 /**
- * struct run_rule - a drop or hold in force, or released
+ * struct run_rule - a drop or hold rule
  * @d: its directive
  * @set: bit n: node n's fault hook has it
  * @released: it holds no more messages
@@ -113,9 +113,9 @@ struct run_rule {
 };
 
 /**
- * struct run - one scenario that runs
+ * struct run - state of the running scenario
  * @scn: the scenario
- * @dir: the present directive
+ * @dir: the current directive
  * @started: a node was started, so no more presets are allowed
  * @opt: settings of all nodes, by enum scn_option, 0 if not given
  * @log_bytes: size of each log file
@@ -129,7 +129,7 @@ struct run_rule {
  * @nft: cut links by nftables, not by the fault hook
  * @trace: print every directive with the time
  * @memory: bytes of each log's memory, 0: the kernel's default
- * @key: of all groups, or of none: RAFT_KEY_NONE
+ * @key: the key for all nodes, or RAFT_KEY_NONE
  * @end: where skip() and fail() return to
  */
 struct run {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - snapshots of the state machine of scenarios.
+ * snapshot.c - snapshots of the state machine that scenarios use.
  *
- * That state machine holds the records that it has read.  So its state is these records, as read(2)
- * returned them.
+ * Its state is simply the sequence of applied records, as read(2) returned them.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -51,9 +50,9 @@ static char *read_once(struct run *r, u32 id, size_t *size)
  * run_snapshot_read() - the records in the snapshot of a node
  * @r: the run
  * @id: node id
- * @size: their bytes (out)
+ * @size: total size of the records (out)
  *
- * If the snapshot is damaged, the node gets another one, and this waits for it.
+ * If the snapshot is damaged, this waits until the node has received a replacement.
  *
  * Return: the records; the caller frees them.
  */
@@ -106,7 +105,7 @@ static void take(struct run *r, u32 id, u64 index)
 	close(from);
 	if (err == -EOPNOTSUPP)
 		skip(r, "a witness takes its snapshots by itself");
-	/* No snapshot may be taken yet.  The simulator goes on without one, too. */
+	/* Ignore EBUSY, since the simulator also skips a snapshot that cannot be taken yet. */
 	if (err && err != -EBUSY)
 		fail(r, "node %u: no snapshot of %llu: %s", id,
 		     (unsigned long long)index, strerror(-err));
@@ -135,7 +134,7 @@ void run_snapshot(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_snapshot_go_on() - state machines take the snapshots that they are asked for
+ * run_snapshot_go_on() - take a snapshot on each node whose kernel requests one
  * @r: the run
  *
  * A node whose own snapshot is damaged takes none: it hands the leadership over.
