@@ -177,6 +177,7 @@ enum sim_kind {
 /* A request to a node (command, read, membership change or transfer) and its outcome. */
 struct sim_prop {
 	struct sim_prop *next;	/* link in sim.props */
+	struct sim_prop *next_named;
 	struct sim_prop *earlier;	/* link in sim_node.asked */
 	const char *name;	/* label from "as NAME", or NULL */
 	enum sim_kind kind;
@@ -479,6 +480,7 @@ struct sim {
 	u32 stalls;		/* number of stalled disks; 0 saves a search */
 	OBSERVED struct sim_prop *props;
 	struct sim_prop **props_tail;
+	struct sim_prop *named;	/* the requests that have a name, newest first */
 	struct history *history;	/* client history, or NULL if not recorded */
 	struct raft_update up;
 	const struct raft_msg *msg;	/* message being handled, or NULL */

@@ -14,7 +14,7 @@ static struct sim_prop *ask_new(struct sim *s, struct sim_node *n,
 {
 	struct sim_prop *p = sim_prop_new(s, n, kind);
 
-	p->name = name;
+	sim_prop_name(s, p, name);
 	return p;
 }
 

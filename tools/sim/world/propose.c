@@ -94,7 +94,7 @@ struct sim_prop *sim_propose(struct sim *s, struct sim_node *n, const char *name
 		if (count <= CLIENTS_AT_ONCE)
 			history_propose(s, p);
 	}
-	p->name = name;
+	sim_prop_name(s, p, name);
 	return propose(s, n, first, max(count, 1U));
 }
 
@@ -389,12 +389,21 @@ void sim_prop_lost(struct sim_node *n)
  */
 struct sim_prop *sim_prop_find(struct sim *s, const char *name)
 {
-	struct sim_prop *p, *found = NULL;
+	struct sim_prop *p = s->named;
 
-	for (p = s->props; p; p = p->next)
-		if (p->name && !strcmp(p->name, name))
-			found = p;
-	return found;
+	while (p && strcmp(p->name, name))
+		p = p->next_named;
+	return p;
+}
+
+/* Named requests have their own list, because "await" looks one up after every event. */
+void sim_prop_name(struct sim *s, struct sim_prop *p, const char *name)
+{
+	if (!name)
+		return;
+	p->name = name;
+	p->next_named = s->named;
+	s->named = p;
 }
 
 /**
@@ -413,4 +422,5 @@ void sim_prop_forget(struct sim *s)
 		free(p);
 	}
 	s->props_tail = &s->props;
+	s->named = NULL;
 }

@@ -85,6 +85,7 @@ void sim_prop_lost(struct sim_node *n);
 void sim_prop_installed(struct sim *s, struct sim_node *n, u64 before);
 void sim_prop_forget(struct sim *s);
 struct sim_prop *sim_prop_new(struct sim *s, struct sim_node *n, enum sim_kind kind);
+void sim_prop_name(struct sim *s, struct sim_prop *p, const char *name);
 struct sim_prop *sim_prop_find(struct sim *s, const char *name);
 
 /* ask.c */
