@@ -4,6 +4,8 @@
 SANITIZE := -O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 # The step programs creates this file where the compiler's sanitizers do not work.
 $(call flavour,asan,$(CC) $(HOSTFLAGS) $(if $(wildcard $(B)/no-asan),-O1,$(SANITIZE)))
+# The tests of the log spend much of their time here.  ASan still checks the buffers.
+$(call objects,asan,tools/lib/env/crc32c.c): FILE_FLAGS := -O2 -fno-sanitize=undefined
 
 # In this order: a later file uses the lists of sources of an earlier one.
 -include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \

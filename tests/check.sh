@@ -34,7 +34,8 @@ for word; do
 done
 # The host tier runs its steps at the size of the quick tier. -j replaces make's jobserver.
 export TIER=${tier/host/quick} MAKEFLAGS=-j$lanes LC_ALL=C PYTHONDONTWRITEBYTECODE=1
-[ "$tier" != host ] || export CHECK_HOST=1
+# Line tables are enough for a backtrace, and compile faster than full debug information.
+[ "$tier" != host ] || export CHECK_HOST=1 CFLAGS=${CFLAGS--g1}
 # A new warning of another distribution's compiler must not prevent the tests.
 ! is_debian || export HOSTFLAGS_EXTRA=-Werror
 use_ccache
