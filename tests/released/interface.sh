@@ -18,4 +18,4 @@ outdated='t_badinput|t_slip_empty_snapshot' functions=()
 [ $# -gt 0 ] || mapfile -t functions < <(cd "$tree/tests/module/cases" &&
 	grep -hoP '^t ".*" \Kt_\w+' $(find . -regex '\./\(\(27\|40\|50\|7[02]\)-\|\(device\|raftctl\)/\).*') | grep -vxE "$outdated")
 RAFT_TOOLS=$tree/build TEST_FAULTS=1 tap_at_least $(($# + ${#functions[@]})) tools/lab/boot.sh um --faults -m 768 -t 3000 \
-	"$tree/tests/module/run.sh" "$@" "${functions[@]}"
+	-e "TOP=$tree" "$tree/tests/module/run.sh" "$@" "${functions[@]}"

@@ -42,7 +42,8 @@ on_host() {
 }
 
 on_module() {
-	TEST_FAULTS=1 tap_include '' tap_at_least $# tools/lab/boot.sh um-sim --faults -m 1024 -t 900 "$tree/tests/module/run.sh" "$@"
+	TEST_FAULTS=1 tap_include '' tap_at_least $# tools/lab/boot.sh um-sim --faults -m 1024 -t 900 \
+		-e "TOP=$tree" "$tree/tests/module/run.sh" "$@"
 }
 
 make -s guest-programs build/standin.so

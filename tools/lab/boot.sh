@@ -61,7 +61,8 @@ esac
 [ -n "${RAFT_TOOLS:-}" ] || make -s -C "$TOP" guest-programs >&2
 [ -n "${RAFT_KO:-}" ] || RAFT_KO=$("$LAB/module.sh" "$kernel" $faults)
 export RAFT_KO RAFT_TOOLS=${RAFT_TOOLS:-$TOP/build}
-for name in TOP "${!RAFT_@}" "${!TEST_@}"; do options+=(-e "$name"); done
+# These come first, so that the caller's -e overrides them.
+for name in TOP "${!RAFT_@}" "${!TEST_@}"; do options=(-e "$name" "${options[@]}"); done
 # Run the emulator in the background, so that the trap can forward a signal at once.
 "$LAB/${emulator[0]}" "${emulator[@]:1}" "${options[@]}" "${command[@]}" <&0 &
 trap 'kill $!; wait $!; exit 143' INT TERM HUP
