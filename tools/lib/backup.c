@@ -32,15 +32,15 @@
 			 RAFT_COMMAND_MAX)
 #define ATTEMPTS	20
 #define POLL_MS		100
-#define OVERTAKEN	1	/* a result besides 0 and the negative errnos */
+#define OVERTAKEN	1	/* result: compaction dropped data during the copy */
 
 struct copy {
 	struct backup_job *job;
 	struct raft_ioc_status status;
 	uint8_t *buf;		/* BUFFER bytes */
-	uint64_t pos;		/* of the next write */
-	bool sees_sessions;	/* the module's records have them */
-	uint64_t *ids;		/* of the sessions so far, ascending */
+	uint64_t pos;		/* file offset of the next write */
+	bool sees_sessions;	/* the module reports each record's session */
+	uint64_t *ids;		/* session ids seen so far, ascending */
 	size_t n_ids, ids_room;
 };
 
@@ -210,13 +210,13 @@ static int copy_commands(struct copy *c)
 			err = write_records(c, len);
 		else if (!len || (errno != EAGAIN && errno != EINTR))
 			err = node_failed(c, len ? -errno : -ECANCELED);
-		/* The position also passes the entries that are not commands. */
+		/* The file position also advances past entries that are not commands. */
 		next = lseek(fd, 0, SEEK_CUR);
 	}
 	return next < 0 ? node_failed(c, -errno) : err;
 }
 
-/* The second pass. */
+/* Second pass: write the session ids, then copy the commands again with their sessions. */
 static int copy_with_sessions(struct copy *c)
 {
 	struct backup_info *info = &c->job->info;
@@ -251,9 +251,9 @@ static int copy_snapshot(struct copy *c, int fd)
 }
 
 /*
- * With retention the snapshot is empty, so the log is all that there is.  Include the commands
- * before the snapshot, if they are readable.  And follow the end of the log, or a repeated attempt
- * would find that all commands up to the barrier have expired.
+ * With retention the snapshot is empty, so all data is in the log. Include the commands before the
+ * snapshot, if they are readable. Also extend the backup to the applied index, or a retry could
+ * find that all commands up to the read barrier have been dropped.
  */
 static void cover_retained(struct copy *c)
 {

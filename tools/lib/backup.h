@@ -16,7 +16,7 @@
 
 #define BACKUP_STATE_MACHINE	0x1	/* a state machine depends on the log */
 #define BACKUP_LOCAL		0x2	/* no quorum confirmed that the node was up to date */
-#define BACKUP_SESSIONS		0x4	/* each command of a session has its id and number */
+#define BACKUP_SESSIONS		0x4	/* commands carry their session id and number */
 
 #define BACKUP_WHY_LEN		256
 

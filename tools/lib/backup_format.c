@@ -37,7 +37,7 @@ struct header {
 	char name[RAFT_NAME_LEN];
 	uint64_t numbers[NUMBERS];
 	uint8_t reserved[312];
-	uint8_t hash[BACKUP_HASH];	/* of the bytes above, in every version */
+	uint8_t hash[BACKUP_HASH];	/* covers the fields above, in every version */
 };
 
 static_assert(sizeof(struct header) == BACKUP_BLOCK, "a stored format");

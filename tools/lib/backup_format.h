@@ -67,7 +67,8 @@ void backup_header_encode(const struct backup_info *info, uint8_t block[BACKUP_B
 
 /*
  * Both return 0, -EMEDIUMTYPE for another kind of file, -EPROTO for a newer format, -EILSEQ for
- * damage, or another negative errno.  The callbacks' data is unverified until the body returns 0.
+ * corruption, or another negative errno. Data passed to the callbacks is unverified until
+ * backup_read_body() returns 0.
  */
 int backup_read_header(struct backup_reader *r);
 int backup_read_body(struct backup_reader *r);

@@ -11,9 +11,9 @@
 /**
  * struct backup_sessions - the session table that the kernel will build from the new log
  * @tables: as of the last command that was passed on; at first, as of the snapshot
- * @reader: of the backup
+ * @reader: the backup being restored
  * @next: position in @reader->sessions of the next session to open
- * @index: of the last command that was passed on
+ * @index: index of the last command that was passed on
  * @omitted: commands that were passed on without their session
  */
 struct backup_sessions {

@@ -2,9 +2,8 @@
 /*
  * conf.c - the parser of raft.conf(5).
  *
- * One table per section says which keys there are, what their values look like
- * and where they go.  A line is taken apart here, a value by text.c, and what
- * concerns several lines is checked once all of them are read.
+ * A table for each section lists its keys, their types and their destination fields. This file
+ * splits lines, and text.c parses values. Checks that involve several lines run at the end.
  */
 #include "conf.h"
 
@@ -18,35 +17,35 @@
 #include <strings.h>
 
 #define ARRAY_LEN(a)		(sizeof(a) / sizeof((a)[0]))
-#define RAFT_CONF_KEYS_MAX	32	/* in a section */
+#define RAFT_CONF_KEYS_MAX	32	/* per section */
 #define RAFT_CONF_QUOTE		64
-#define SECRET_CHARS		32	/* a key has 43, but may have been cut */
-#define RAFT_CONF_ERRORS_MAX	100	/* more are of a file that is something else */
+#define SECRET_CHARS		32	/* a key has 43 characters, but may be truncated */
+#define RAFT_CONF_ERRORS_MAX	100	/* more errors suggest the wrong kind of file */
 
-/* Those before VALUE_BOOL are the units of settings_table.h. */
+/* The types before VALUE_BOOL match the units of settings_table.h. */
 enum value_type {
 	VALUE_NUMBER,
 	VALUE_MS,		/* a duration, kept in whole ms */
 	VALUE_BYTES,
 	VALUE_PPM,
-	VALUE_USERS,		/* a group of users; see raft_ioc_start.state_gid */
+	VALUE_USERS,		/* a Unix group; see raft_ioc_start.state_gid */
 	VALUE_BOOL,
-	VALUE_FLAG,		/* on: not in the flags */
+	VALUE_FLAG,		/* "off" sets the flag, "on" clears it */
 	VALUE_BOOTSTRAP,	/* all or majority, kept in the flags */
 	VALUE_PATH,
-	VALUE_SECRET,		/* the path of one; somebody may write the secret itself */
+	VALUE_SECRET,		/* a key file's path; not echoed, in case it is the key */
 	VALUE_ADDR,
 };
 
 struct key {
 	const char *name;
 	enum value_type type;
-	size_t offset;		/* in the structure of the section */
+	size_t offset;		/* offset in the section's structure */
 	size_t size;
 	uint64_t min;
 	uint64_t max;
 	const char *expected;
-	uint32_t flag;		/* of VALUE_FLAG */
+	uint32_t flag;		/* the bit for VALUE_FLAG */
 };
 
 struct section {
@@ -109,8 +108,8 @@ static const struct section sections[] = {
 };
 
 /*
- * @target is NULL in a section that is wrong as a whole: its keys and values are
- * still checked, into @scratch.
+ * In a duplicate or excess section, @target points to @scratch, so that the section's keys and
+ * values are still checked.
  */
 struct parser {
 	struct raft_conf *conf;
@@ -118,9 +117,9 @@ struct parser {
 	FILE *err;
 	unsigned int line;
 	unsigned int errors;
-	bool stop;			/* no use to read on, which has been said */
-	unsigned int group_line;	/* of [Group], 0 before */
-	unsigned int times_line;	/* of Heartbeat, or what is instead of it */
+	bool stop;			/* a fatal error has been reported */
+	unsigned int group_line;	/* line of [Group], or 0 if not seen yet */
+	unsigned int times_line;	/* line of Heartbeat, or else of ElectionTimeout */
 	char first_in[32];		/* the buffer of first_in() */
 	const struct section *section;
 	struct raft_conf_peer *peer;
@@ -141,7 +140,7 @@ void raft_conf_locate(FILE *err, const struct raft_conf *conf, unsigned int line
 		fprintf(err, "%s:%u: ", conf->file, line);
 }
 
-/* The end of a message about a repetition: where the first occurrence is. */
+/* Return the suffix of a duplicate's error message, which names the first occurrence. */
 static const char *first_in(struct parser *p, unsigned int line)
 {
 	snprintf(p->first_in, sizeof(p->first_in), ": it is in line %u", line);
@@ -187,7 +186,7 @@ static bool may_have_secret(const char *text)
 	return false;
 }
 
-/* What a file says may hold anything: cut it and make it printable. */
+/* Make untrusted text safe for a message: hide secrets, truncate, and mask unprintable bytes. */
 static const char *quote(const char *text, char buf[RAFT_CONF_QUOTE])
 {
 	size_t i;
@@ -226,7 +225,7 @@ static int number_parse(const struct key *key, const char *value, uint64_t *v)
 	return ret;
 }
 
-/* An absolute path in which every '%' is one that raft_conf_log() knows. */
+/* Accept only an absolute path whose '%' specifiers raft_conf_log() can expand. */
 static int path_store(const char *value, char *field)
 {
 	const char *s;
@@ -240,7 +239,7 @@ static int path_store(const char *value, char *field)
 	return 0;
 }
 
-/* Who is root has the right anyway, and 0 is "any" to the kernel. */
+/* The kernel takes gid 0 to mean "any", so the root group is stored as RAFT_CONF_GID_ROOT. */
 static int gid_store(const char *value, uint32_t *gid)
 {
 	const struct group *group;
@@ -328,7 +327,9 @@ static const char *address_mistake(const char *value)
 	return *value != '[' && colon != strrchr(value, ':') ? ", but IPv6 needs brackets" : "";
 }
 
-/* Why a value was refused, for those whose form alone does not tell. */
+/*
+ * Return a clause that explains why a value was rejected, or "" if the expected form says enough.
+ */
 static const char *refusal(const struct key *key, const char *value, int error)
 {
 	if (key->type != VALUE_ADDR)
@@ -400,7 +401,7 @@ static void key_parse(struct parser *p, const char *name, const char *value)
 			 quote(value, q), refusal(key, value, ret), key->expected);
 }
 
-/* Where [Group] has a key, or 0. */
+/* Return the line number of a key in [Group], or 0. */
 static unsigned int group_key_line(const struct parser *p, const char *name)
 {
 	unsigned int i;
@@ -410,7 +411,7 @@ static unsigned int group_key_line(const struct parser *p, const char *name)
 	return p->seen[i];
 }
 
-/* The end of a section: what it must have. */
+/* Finish a section: record line numbers, and check for required keys. */
 static void section_end(struct parser *p)
 {
 	struct raft_conf *conf = p->conf;
@@ -488,7 +489,7 @@ static char *trim(char *text)
 	return text;
 }
 
-/* A comment begins at '#' at the start of the line or behind white space. */
+/* A '#' starts a comment at the beginning of a line or after white space. */
 static void comment_cut(char *text)
 {
 	char *s;
@@ -540,7 +541,7 @@ static void line_parse(struct parser *p, char *text)
 		complain(p, p->line,
 			 "\"%s\" before any section, expected [Group] first",
 			 quote(text, q));
-	/* Behind an unknown section: that has been said already. */
+	/* Otherwise the key is in an unknown section, which has already been reported. */
 }
 
 static bool addr_equal(const struct raft_addr *a, const struct raft_addr *b)
@@ -593,7 +594,7 @@ static const struct raft_conf_peer *peer_find(const struct raft_conf *conf,
 	return NULL;
 }
 
-/* Said, and not counted: the file does what it says. */
+/* Listen together with [Peer] sections is risky but valid, so it does not count as an error. */
 static void listen_warn(struct parser *p)
 {
 	raft_conf_locate(p->err, p->conf, p->conf->listen_line);
@@ -637,7 +638,7 @@ static void times_check(struct parser *p)
 			 heartbeat, election);
 }
 
-/* What only all lines together tell. */
+/* Run the checks that need the whole file. */
 static void whole_check(struct parser *p)
 {
 	section_end(p);
@@ -650,7 +651,7 @@ static void whole_check(struct parser *p)
 }
 
 /**
- * raft_conf_init() - a group of which only the name is known
+ * raft_conf_init() - initialize a configuration with the defaults for a group name
  * @conf: the group (out)
  * @name: valid name of the group
  */
@@ -665,8 +666,8 @@ void raft_conf_init(struct raft_conf *conf, const char *name)
 }
 
 /*
- * In a file that is no text each line would be a mistake: one is enough.  UTF-16 has a
- * NUL in its first letter, or a mark before it.
+ * Report a binary file once, instead of once per line. UTF-16 is recognized by a byte-order mark,
+ * or by a NUL in the first character.
  */
 static bool is_text(struct parser *p, const char *text, size_t len)
 {
@@ -733,15 +734,15 @@ static void lines_parse(struct parser *p, const char *text, size_t len)
 }
 
 /**
- * raft_conf_parse() - read a file that is in memory
+ * raft_conf_parse() - parse a configuration from memory
  * @conf: initialised by raft_conf_init() (out)
  * @file: name of the file for messages; must live as long as @conf
  * @text: the file, not NUL-terminated
- * @len: its bytes
+ * @len: length of @text
  * @node: node id that overrides the file's, 0 for none
- * @err: where complaints go
+ * @err: stream for error messages
  *
- * Return: how many complaints there were; @conf is good if none.
+ * Return: the number of errors. @conf is valid only if that is 0.
  */
 unsigned int raft_conf_parse(struct raft_conf *conf, const char *file,
 			     const char *text, size_t len, uint32_t node,
@@ -758,7 +759,7 @@ unsigned int raft_conf_parse(struct raft_conf *conf, const char *file,
 	p->file = file;
 	conf->file = file;
 	p->err = err;
-	/* Editors of Windows begin UTF-8 with a mark that means nothing. */
+	/* Skip the UTF-8 byte-order mark that Windows editors add. */
 	if (len >= 3 && !memcmp(text, "\xef\xbb\xbf", 3)) {
 		text += 3;
 		len -= 3;

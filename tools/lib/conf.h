@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * conf.h - /etc/raft/<name>.conf as data, see raft.conf(5).
+ * conf.h - the parsed form of /etc/raft/<name>.conf; see raft.conf(5).
  *
- * Parsing touches neither the device nor the log nor the network.  Every
- * mistake in a file is reported as "file:line: found, expected", all of them in
- * one go; nothing is guessed and nothing unknown is skipped.
+ * Parsing does not touch the device, the log or the network. All errors are reported in one pass,
+ * as "file:line: found, expected". The parser never guesses, and rejects unknown input.
  */
 #ifndef _RAFT_CONF_H
 #define _RAFT_CONF_H
@@ -27,8 +26,8 @@
  * @learner: receives the log, has no vote
  * @witness: votes, receives the log without the commands
  * @addr: where it listens
- * @line: of the section's header
- * @addr_line: of its address
+ * @line: line number of the section header
+ * @addr_line: line number of Address
  */
 struct raft_conf_peer {
 	uint32_t id;
@@ -39,27 +38,26 @@ struct raft_conf_peer {
 	unsigned int addr_line;
 };
 
-#define RAFT_CONF_GID_ROOT	UINT32_MAX	/* no group: root alone */
+#define RAFT_CONF_GID_ROOT	UINT32_MAX	/* StateGroup: only root */
 
 /**
- * struct raft_conf - a group as its file describes it; 0 is the kernel's default
- * @name: of the group, from the name of the file
- * @file: name of the file in messages; lent
+ * struct raft_conf - a parsed configuration; 0 selects the kernel's default
+ * @name: group name, derived from the file name
+ * @file: file name for messages; not copied
  * @from_arguments: the text was made from a command line, so messages have no line numbers
- * @group_id: identity, never 0
- * @node: this node, 0 if the file does not say
- * @node_line: of Node, or of [Group] if the file does not say
+ * @group_id: group id, never 0
+ * @node: this node's id, or 0 if Node is absent
+ * @node_line: line number of Node, or of [Group] if Node is absent
  * @log: path of the log; %n is the node id, %g the name, %% a percent sign
- * @log_size: bytes of the log if it must be made
- * @snapshots: path of the files for snapshots, without ".0" and ".1"; likewise;
- *	"": beside the log
- * @keys: path of the file with the keys, see raft.conf(5); likewise; "": there are none
- * @keys_line: of Keys
- * @settings: those of settings_table.h, as RAFT_IOC_START takes them; 0 is the default
- * @set: RAFT_SET_*: which of these settings the file has
+ * @log_size: size of a newly created log, in bytes
+ * @snapshots: snapshot path without ".0" or ".1", expanded like @log; if empty, beside the log
+ * @keys: path of the key file, expanded like @log; empty if there are no keys
+ * @keys_line: line number of Keys
+ * @settings: the settings of settings_table.h, in the form for RAFT_IOC_START
+ * @set: RAFT_SET_* bits of the settings that appear in the file
  * @listen: where a node without [Peer] listens, family 0 if not given
- * @listen_line: of Listen
- * @n_peers: how many @peers
+ * @listen_line: line number of Listen
+ * @n_peers: number of @peers
  * @peers: the members
  */
 struct raft_conf {
@@ -113,7 +111,7 @@ int raft_conf_to_start(const struct raft_conf *conf,
 char *raft_conf_edit(const char *text, const struct raft_conf_peer *peer, const char *key,
 		     const char *value);
 
-/* conf_set.c: settings of a group that runs */
+/* conf_set.c: settings of a running group */
 uint32_t raft_conf_key_set(const char *key);
 const char *raft_conf_set_key(uint32_t set);
 uint32_t raft_conf_known(uint64_t features);

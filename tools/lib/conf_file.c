@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * conf_file.c - where a raft.conf(5) and its log are, and what the kernel gets.
+ * conf_file.c - loads a raft.conf(5), expands its paths, and builds the kernel's arguments.
  *
- * Reads files, looks up interfaces; what a file says is conf.c's.
+ * This file reads files and looks up interfaces. The parser is in conf.c.
  */
 #include "conf.h"
 
@@ -19,7 +19,7 @@
  * @file: name of a group, or path of a file
  * @name: the name: without directory and ".conf" (out)
  *
- * Return: 0, -EINVAL if no group can be called so.
+ * Return: 0, or -EINVAL if that is not a valid group name.
  */
 int raft_conf_name(const char *file, char name[RAFT_NAME_LEN])
 {
@@ -60,14 +60,14 @@ static ssize_t file_read(const char *file, char *buf, size_t size)
 }
 
 /**
- * raft_conf_load() - read a file
+ * raft_conf_load() - read and parse a configuration file
  * @conf: the group (out)
  * @file: its path; must live as long as @conf
  * @node: node id that overrides the file's, 0 for none
- * @err: where complaints go
+ * @err: stream for error messages
  *
- * Return: 0; -EINVAL if there were complaints; or the negative errno with which
- * the file could not be read, about which it has complained as well.
+ * Return: 0, -EINVAL if the file is invalid, or the negative errno of reading it. Every failure is
+ * reported to @err.
  */
 int raft_conf_load(struct raft_conf *conf, const char *file, uint32_t node,
 		   FILE *err)
@@ -95,7 +95,7 @@ int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node,
 	return raft_conf_load_as(conf, name, file, node, copy, err);
 }
 
-/* The same for a file whose name is not that of its group. */
+/* Like raft_conf_load_text(), but the group is called @name regardless of the file name. */
 int raft_conf_load_as(struct raft_conf *conf, const char *name, const char *file, uint32_t node,
 		      char **copy, FILE *err)
 {
@@ -128,7 +128,7 @@ int raft_conf_load_as(struct raft_conf *conf, const char *name, const char *file
 }
 
 /**
- * raft_conf_path() - the file of a group
+ * raft_conf_path() - get the path of a group's configuration file
  * @name: name of a group, or path of a file: has a '/' or ends in ".conf"
  * @path: the path (out)
  * @size: bytes in @path
@@ -185,7 +185,7 @@ static int path_expand(const struct raft_conf *conf, uint32_t node,
  * @path: the path (out)
  * @size: bytes in @path
  *
- * Return: 0, -EINVAL if there is a '%' that means nothing, -ENAMETOOLONG.
+ * Return: 0, -EINVAL for an unknown '%' specifier, or -ENAMETOOLONG.
  */
 int raft_conf_log(const struct raft_conf *conf, uint32_t node, char *path,
 		  size_t size)
@@ -194,13 +194,12 @@ int raft_conf_log(const struct raft_conf *conf, uint32_t node, char *path,
 }
 
 /**
- * raft_conf_snapshots() - the path of one of the two files for snapshots
+ * raft_conf_snapshots() - get the path of one of the two snapshot files
  * @conf: the group
  * @node: id of the node, for %n
  * @log: path of the log
  * @i: 0 or 1
- * @path: the path (out): that of the log with ".snap" instead of ".log", unless
- *	the file says another, and ".0" or ".1"
+ * @path: the Snapshots setting, or else @log with ".snap" for ".log"; plus ".0" or ".1" (out)
  * @size: bytes in @path
  *
  * Return: as raft_conf_log().
@@ -226,8 +225,8 @@ int raft_conf_snapshots(const struct raft_conf *conf, uint32_t node,
 }
 
 /**
- * raft_conf_keys() - the path of the file with the keys
- * @conf: the group, which has @conf->keys
+ * raft_conf_keys() - get the path of the key file
+ * @conf: a configuration with Keys
  * @node: id of the node, for %n
  * @path: the path (out)
  * @size: bytes in @path
@@ -286,11 +285,11 @@ bool raft_addr_is_local(const struct raft_ioc_member *m)
 
 /**
  * raft_conf_here() - look for a [Peer] whose address this machine has
- * @conf: a good configuration
+ * @conf: a valid configuration
  * @i: where in @conf->peers to begin
  *
- * Context: the network namespace of the caller decides.
- * Return: its place in @conf->peers, @conf->n_peers if there is no more.
+ * Context: looks up addresses in the caller's network namespace.
+ * Return: its index in @conf->peers, or @conf->n_peers if there is no further match.
  */
 unsigned int raft_conf_here(const struct raft_conf *conf, unsigned int i)
 {
@@ -303,12 +302,12 @@ unsigned int raft_conf_here(const struct raft_conf *conf, unsigned int i)
 }
 
 /**
- * raft_conf_node() - find out which node this is, if the file does not say
- * @conf: a good configuration; gets its node (in, out)
- * @err: where complaints go
+ * raft_conf_node() - if Node is absent, derive the node id from this machine's addresses
+ * @conf: a valid configuration; @conf->node is set (in, out)
+ * @err: stream for error messages
  *
- * Context: the network namespace of the caller decides.
- * Return: 0, -EINVAL if it cannot be told.
+ * Context: looks up addresses in the caller's network namespace.
+ * Return: 0, or -EINVAL if the node cannot be determined.
  */
 int raft_conf_node(struct raft_conf *conf, FILE *err)
 {
@@ -341,13 +340,13 @@ int raft_conf_node(struct raft_conf *conf, FILE *err)
 }
 
 /**
- * raft_conf_to_start() - what RAFT_IOC_START takes, but for the log
- * @conf: a good configuration that has its node, see raft_conf_node()
+ * raft_conf_to_start() - build the arguments of RAFT_IOC_START, except for the log
+ * @conf: a valid configuration with a node id; see raft_conf_node()
  * @start: arguments (out); log_fd is -1; points to @members
  * @members: members (out)
- * @err: where complaints go
+ * @err: stream for error messages
  *
- * Context: the network namespace of the caller decides about interfaces.
+ * Context: looks up interfaces in the caller's network namespace.
  * Return: 0; -ENODEV if an interface does not exist here.
  */
 int raft_conf_to_start(const struct raft_conf *conf,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * conf_set.c - the settings of raft.conf(5) that a running group takes.
+ * conf_set.c - the settings of raft.conf(5) that can change while a group runs.
  *
- * Which there are, and their defaults, is in the table that the kernel has, too.
- * So "not in the file" can be compared with what is in force.
+ * The settings and their defaults come from a table shared with the kernel, so a setting that the
+ * file omits can still be compared with the running value.
  */
 #include "conf.h"
 
@@ -13,7 +13,7 @@
 
 #define ARRAY_LEN(a)	(sizeof(a) / sizeof((a)[0]))
 
-/* The unit after a number, and how help calls the value: see settings_table.h. */
+/* For each unit of settings_table.h: the suffix of a number, and its placeholder in the help. */
 #define UNIT_MS		"ms", "T"
 #define UNIT_NUMBER	"", "N"
 #define UNIT_BYTES	"", "SIZE"
@@ -24,13 +24,13 @@ struct setting {
 	const char *key;
 	uint32_t bit;
 	uint64_t feature;
-	uint32_t flag;		/* that switches it off, 0 if it is a number */
+	uint32_t flag;		/* the flag that disables it, or 0 for a number */
 	size_t start;
 	size_t set;
 	size_t status;
-	size_t size;		/* of the field in all three */
-	const char *unit;	/* after the number; NULL: a group of users */
-	const char *word;	/* for the value, in help */
+	size_t size;		/* field size, the same in all three structures */
+	const char *unit;	/* suffix of the number; NULL for a Unix group */
+	const char *word;	/* placeholder for the value in the help */
 	uint64_t initial;
 };
 
@@ -72,9 +72,9 @@ static void value_put(struct raft_ioc_start *start, const struct setting *s,
 
 /**
  * raft_conf_key_set() - may this key be changed while the group runs?
- * @key: of [Group], in any case
+ * @key: a key of [Group], case-insensitive
  *
- * Return: its RAFT_SET_*, 0 if not or if there is no such key.
+ * Return: its RAFT_SET_* bit, or 0 if the key is unknown or cannot be changed.
  */
 uint32_t raft_conf_key_set(const char *key)
 {
@@ -102,7 +102,7 @@ const char *raft_conf_set_key(uint32_t set)
 	return NULL;
 }
 
-/* Return the RAFT_SET_* of a module with these RAFT_FEATURE_*. */
+/* Return the RAFT_SET_* bits that a module with these RAFT_FEATURE_* bits supports. */
 uint32_t raft_conf_known(uint64_t features)
 {
 	const struct setting *s;
@@ -115,8 +115,8 @@ uint32_t raft_conf_known(uint64_t features)
 }
 
 /**
- * raft_conf_help() - print the settings as KEY=VALUE, one a line
- * @out: where to
+ * raft_conf_help() - print the settings as KEY=VALUE, one per line
+ * @out: output stream
  */
 void raft_conf_help(FILE *out)
 {
@@ -127,8 +127,8 @@ void raft_conf_help(FILE *out)
 }
 
 /**
- * raft_conf_defaults() - fill in what the kernel would
- * @conf: a good configuration; what is 0 there is not any more
+ * raft_conf_defaults() - replace each unset setting with the kernel's default
+ * @conf: a valid configuration (in, out)
  */
 void raft_conf_defaults(struct raft_conf *conf)
 {
@@ -144,7 +144,7 @@ void raft_conf_defaults(struct raft_conf *conf)
 }
 
 /**
- * raft_conf_from_status() - a running group, but for its log and its members
+ * raft_conf_from_status() - rebuild a running group's configuration, without paths or members
  * @conf: the group (out)
  * @st: its status
  */
@@ -167,11 +167,11 @@ void raft_conf_from_status(struct raft_conf *conf,
 }
 
 /**
- * raft_conf_differ() - settings that differ
+ * raft_conf_differ() - compare the settings of two configurations
  * @a: a configuration
  * @b: another
  *
- * Return: RAFT_SET_*.
+ * Return: the RAFT_SET_* bits of the settings that differ.
  */
 uint32_t raft_conf_differ(const struct raft_conf *a, const struct raft_conf *b)
 {
@@ -185,9 +185,9 @@ uint32_t raft_conf_differ(const struct raft_conf *a, const struct raft_conf *b)
 }
 
 /**
- * raft_conf_to_set() - what RAFT_IOC_SET takes
- * @conf: has the settings
- * @mask: RAFT_SET_*: which of them
+ * raft_conf_to_set() - build the arguments of RAFT_IOC_SET
+ * @conf: source of the settings
+ * @mask: the RAFT_SET_* bits to include
  * @set: arguments (out)
  */
 void raft_conf_to_set(const struct raft_conf *conf, uint32_t mask,
@@ -217,10 +217,10 @@ static const char *word_of(const struct setting *s, uint64_t value)
 }
 
 /**
- * raft_conf_write() - settings as lines of a raft.conf(5)
- * @out: where to
- * @conf: has the settings
- * @mask: RAFT_SET_*: which of them
+ * raft_conf_write() - print settings as lines of a raft.conf(5)
+ * @out: output stream
+ * @conf: source of the settings
+ * @mask: the RAFT_SET_* bits to include
  */
 void raft_conf_write(FILE *out, const struct raft_conf *conf, uint32_t mask)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ioc_text.c - errors and outcomes of /dev/raft, in words.
+ * ioc_text.c - messages for the errors and outcomes of /dev/raft.
  *
- * The same errno means something else for each request, so each has a function of its own.  Each
- * sentence fits after "GROUP: ", and says what to do where that is not plain.
+ * An errno's meaning depends on the request, so each request has its own function. Each message can
+ * follow "GROUP: ", and suggests a remedy where that is not obvious.
  */
 #include "ioc.h"
 
@@ -13,14 +13,14 @@
 #include "container.h"
 
 /**
- * raft_ioc_unknown() - whether an error leaves open what happened
+ * raft_ioc_unknown() - does an error leave the outcome of a request unknown?
  * @op: what was attempted
  * @error: negative errno
  *
- * Of a membership change or a transfer its outcome tells.
+ * Membership changes and transfers report this in their outcome field instead.
  *
- * Return: true if a proposal may have been, or may yet be, committed, by this call or
- * by an earlier one with the same number; or settings may be in force.
+ * Return: true if a proposal may have committed or may still commit, through this call or an
+ * earlier one with the same number, or if settings may have taken effect.
  */
 bool raft_ioc_unknown(enum raft_ioc_op op, int error)
 {
@@ -147,7 +147,7 @@ static const char *snapshot_text(int error)
 	return NULL;
 }
 
-/* Before it began: the same for MEMBERS, TRANSFER and SET. */
+/* Errors from submitting a MEMBERS, TRANSFER or SET request. */
 static const char *order_text(enum raft_ioc_op op, int error)
 {
 	switch (error) {
@@ -247,7 +247,7 @@ static const char *transfer_refused(int error)
 	return NULL;
 }
 
-/* By a member, or by this node. */
+/* A join can be refused by the contacted member or by the joining node itself. */
 static const char *join_refused(int error)
 {
 	switch (error) {
@@ -287,7 +287,7 @@ static const char *refused_text(enum raft_ioc_op op, int error)
 }
 
 /**
- * raft_ioc_join_error() - what a member says to a node that wants in
+ * raft_ioc_join_error() - describe a member's refusal of a join request
  * @error: errno of struct raft_ioc_join, positive
  *
  * Return: a sentence.
@@ -298,14 +298,13 @@ const char *raft_ioc_join_error(int error)
 }
 
 /**
- * raft_ioc_outcome() - what became of a membership change or a transfer
+ * raft_ioc_outcome() - describe the outcome of a membership change or a transfer
  * @op: RAFT_OP_MEMBERS, RAFT_OP_TAKE_BACK, RAFT_OP_TRANSFER or
  *	RAFT_OP_JOIN_GROUP
  * @outcome: RAFT_OUTCOME_*
  * @error: negative errno
  *
- * Return: a sentence; NULL if @outcome says nothing beyond the errno, which
- * raft_ioc_explain() knows.
+ * Return: a sentence, or NULL if @outcome adds nothing to the errno; then use raft_ioc_explain().
  */
 const char *raft_ioc_outcome(enum raft_ioc_op op, uint32_t outcome, int error)
 {
@@ -423,8 +422,8 @@ static const char *fence_text(int error)
 }
 
 /**
- * raft_ioc_explain() - say what an error means
- * @out: where to; the text ends without a newline
+ * raft_ioc_explain() - print the message for an error
+ * @out: output stream; no newline is appended
  * @op: what was attempted
  * @error: negative errno
  * @group: name of the group, or NULL

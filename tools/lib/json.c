@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * json.c - a JSON emitter: one value after the other, straight to a stream.
+ * json.c - a streaming JSON writer.
  *
- * Writes one line per text (JSON lines), so that a reader of a stream can take
- * it line by line.  Does not check that keys differ.
+ * Each document takes one line (JSON Lines), so readers can process the output line by line.
+ * Duplicate keys are not detected.
  */
 #include "text.h"
 
@@ -11,8 +11,8 @@
 
 /**
  * raft_json_init() - start a JSON text
- * @j: the text
- * @out: where it goes
+ * @j: the JSON writer
+ * @out: output stream
  */
 void raft_json_init(struct raft_json *j, FILE *out)
 {
@@ -53,7 +53,7 @@ static void key_write(struct raft_json *j, const char *key)
 
 /**
  * raft_json_open() - begin an object or an array
- * @j: the text
+ * @j: the JSON writer
  * @key: its key, NULL in an array or at the top
  * @bracket: '{' or '['
  */
@@ -68,7 +68,7 @@ void raft_json_open(struct raft_json *j, const char *key, char bracket)
 
 /**
  * raft_json_close() - end an object or an array
- * @j: the text
+ * @j: the JSON writer
  * @bracket: '}' or ']'
  */
 void raft_json_close(struct raft_json *j, char bracket)
@@ -79,10 +79,10 @@ void raft_json_close(struct raft_json *j, char bracket)
 }
 
 /**
- * raft_json_u64() - a number
- * @j: the text
+ * raft_json_u64() - write a number
+ * @j: the JSON writer
  * @key: its key, or NULL
- * @value: the number, all 64 bits of it: readers with doubles lose some
+ * @value: written in full, although parsers that use doubles may round it
  */
 void raft_json_u64(struct raft_json *j, const char *key, uint64_t value)
 {
@@ -91,10 +91,10 @@ void raft_json_u64(struct raft_json *j, const char *key, uint64_t value)
 }
 
 /**
- * raft_json_bool() - true or false
- * @j: the text
+ * raft_json_bool() - write true or false
+ * @j: the JSON writer
  * @key: its key, or NULL
- * @value: which of them
+ * @value: the value
  */
 void raft_json_bool(struct raft_json *j, const char *key, bool value)
 {
@@ -103,8 +103,8 @@ void raft_json_bool(struct raft_json *j, const char *key, bool value)
 }
 
 /**
- * raft_json_str() - a string
- * @j: the text
+ * raft_json_str() - write a string
+ * @j: the JSON writer
  * @key: its key, or NULL
  * @text: UTF-8
  */
@@ -115,10 +115,10 @@ void raft_json_str(struct raft_json *j, const char *key, const char *text)
 }
 
 /**
- * raft_json_data() - bytes: "text" if they are UTF-8, else "base64"
- * @j: the text, in an object
+ * raft_json_data() - write bytes under the key "text" if they are UTF-8, or else "base64"
+ * @j: the JSON writer, in an object
  * @data: the bytes
- * @len: how many
+ * @len: number of bytes
  */
 void raft_json_data(struct raft_json *j, const void *data, size_t len)
 {
@@ -147,8 +147,8 @@ void raft_json_data(struct raft_json *j, const void *data, size_t len)
 }
 
 /**
- * raft_json_end() - end the text: a newline, and out with it
- * @j: the text
+ * raft_json_end() - end the document with a newline, and flush it
+ * @j: the JSON writer
  */
 void raft_json_end(struct raft_json *j)
 {

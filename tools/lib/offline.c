@@ -54,7 +54,7 @@ int offline_log_scan(int fd, struct raft_disk_scan *scan, offline_progress_fn pr
 	scan->read = pass_read;
 	scan->entry = pass_entry;
 	scan->ctx = &p;
-	/* The module writes past the page cache. */
+	/* The module's writes bypass the page cache, so cached pages may be stale. */
 	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	err = raft_disk_recover(scan);
 	free(scan->buf);
@@ -82,7 +82,7 @@ int offline_snapshot_read(int fd, const struct raft_snapshot_head *head, offline
 	for (u64 at = 0; !err && at < head->of.total; at += n) {
 		if (progress)
 			progress(at, head->of.total);
-		/* The id has a separate checksum of the image. */
+		/* Stop at the end of the image, whose checksum is part of the snapshot id. */
 		n = min_t(u64, CHUNK, (at < head->image ? head->image : head->of.total) - at);
 		err = raft_pread(fd, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n);
 		if (err)

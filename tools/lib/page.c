@@ -2,21 +2,21 @@
 /*
  * page.c - a page that shows a recorded run of a cluster in a browser.
  *
- * Owns how the lines of a trace get into page.html, which makes all else of them.  They are
- * "MS.NS" since the start and what happened, as the simulator prints it:
+ * This file embeds a trace in page.html, which does the rendering. Each line has the time since
+ * the start as "MS.NS", followed by an event in the simulator's format:
  *
  *   send|recv|cut|lose A -> B TYPE term T ...	a message; recv repeats the words of its send
  *   node N is ROLE, term T, last I, durable I, committed I[, terms T,T...]
  *   node N boots|crashes|ends|stops itself: WHY|paused|resumed ...
  *   node N: state WORD[: SENTENCE]	the diagnosis of raftctl top; no sentence if healthy
  *   node N election timeout N us
- *   --- TEXT		somebody did something
+ *   --- TEXT		an external action
  *
- * The page loads nothing, so it can be kept and sent.
+ * The page is self-contained, so it can be archived or mailed.
  */
 #include "page.h"
 
-/* The linker puts the file into the program: it needs none beside it. */
+/* Embed page.html in the executable, so that no data file has to be installed. */
 __asm__(".pushsection .rodata\n"
 	".globl raft_page_html\n"
 	"raft_page_html: .incbin \"tools/lib/page.html\"\n"
@@ -25,9 +25,9 @@ __asm__(".pushsection .rodata\n"
 extern const char raft_page_html[] __attribute__((visibility("hidden")));
 
 /**
- * raft_page_begin() - write all but the run
+ * raft_page_begin() - write the part of the page that precedes the trace
  * @out: the file
- * @title: of the page
+ * @title: the page's title
  */
 void raft_page_begin(FILE *out, const char *title)
 {
@@ -37,14 +37,14 @@ void raft_page_begin(FILE *out, const char *title)
 }
 
 /**
- * raft_page_line() - write a line of the run
+ * raft_page_line() - write one line of the trace
  * @out: the file
- * @line: without a newline; it may have anybody's words in it
+ * @line: untrusted text, without a newline
  */
 void raft_page_line(FILE *out, const char *line)
 {
 	for (; *line; line++) {
-		/* Or it could end the script element that it is in. */
+		/* An unescaped '<' could close the enclosing script element. */
 		if (*line == '<')
 			fputs("\\x3c", out);
 		else
@@ -54,7 +54,7 @@ void raft_page_line(FILE *out, const char *line)
 }
 
 /**
- * raft_page_end() - the run is over
+ * raft_page_end() - finish the page after the last line of the trace
  * @out: the file
  */
 void raft_page_end(FILE *out)

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Not /tmp, which is often in memory. */
+/* Prefer /var/tmp, because /tmp is often in memory. */
 const char *spool_dir(void)
 {
 	const char *dir = getenv("TMPDIR");

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * text.c - durations, sizes, addresses and names as text, and text made safe for a terminal.
+ * text.c - parses and formats durations, sizes, addresses and names; escapes terminal output.
  *
- * Parsers take the whole of a text or refuse it: no trailing garbage, no sign,
- * no overflow.  They never print; who called knows file and line.
+ * The parsers reject trailing garbage, signs and overflow. They never print, because only the
+ * caller knows the file and line.
  */
 #include "text.h"
 
@@ -24,7 +24,7 @@ struct unit {
 	uint64_t factor;
 };
 
-/* A text of digits at the start of @text; what follows is at *@end. */
+/* Parse the leading digits of @text, and point *@end after them. */
 static int digits_parse(const char *text, const char **end, uint64_t *value)
 {
 	uint64_t v = 0;
@@ -41,7 +41,7 @@ static int digits_parse(const char *text, const char **end, uint64_t *value)
 	return 0;
 }
 
-/* A number, perhaps with a fraction, and its unit.  The product must be whole. */
+/* Parse a number with an optional fraction, and a unit. The scaled value must be an integer. */
 static int unit_parse(const char *text, const struct unit *units, size_t n,
 		      uint64_t *value)
 {
@@ -76,8 +76,8 @@ static int unit_parse(const char *text, const struct unit *units, size_t n,
 }
 
 /**
- * raft_u64_parse() - an unsigned number, decimal or with 0x in front
- * @text: the whole text is the number
+ * raft_u64_parse() - parse an unsigned number, in decimal or in hexadecimal with 0x
+ * @text: the string to parse
  * @value: the number (out)
  *
  * Return: 0, -EINVAL if it is not a number, -ERANGE if it is too large.
@@ -104,8 +104,8 @@ int raft_u64_parse(const char *text, uint64_t *value)
 }
 
 /**
- * raft_duration_parse() - a duration: a decimal number and one of ns us ms s m
- * @text: the whole text is the duration; only 0 may go without a unit
+ * raft_duration_parse() - parse a decimal number followed by ns, us, ms, s or m
+ * @text: the string to parse; only 0 may omit the unit
  * @ns: nanoseconds (out)
  *
  * Return: 0, -EINVAL if it is not a duration, -ERANGE if it is too long.
@@ -128,8 +128,8 @@ int raft_duration_parse(const char *text, uint64_t *ns)
 }
 
 /**
- * raft_size_parse() - a size: digits and none or one of B K M G KiB MiB GiB
- * @text: the whole text is the size
+ * raft_size_parse() - parse an integer, optionally followed by B, K, M, G, KiB, MiB or GiB
+ * @text: the string to parse
  * @bytes: bytes (out); K, M and G are powers of 1024
  *
  * Return: 0, -EINVAL if it is not a size, -ERANGE if it is too large.
@@ -147,9 +147,9 @@ int raft_size_parse(const char *text, uint64_t *bytes)
 }
 
 /**
- * raft_bool_parse() - on, off, yes, no, true or false
- * @text: the word, in any case
- * @value: what it means (out)
+ * raft_bool_parse() - parse on, off, yes, no, true or false
+ * @text: the word, case-insensitive
+ * @value: the result (out)
  *
  * Return: 0, -EINVAL for any other word.
  */
@@ -173,12 +173,11 @@ int raft_bool_parse(const char *text, bool *value)
 }
 
 /**
- * raft_ppm_parse() - a part: digits and ppm, or a decimal number and %
- * @text: the whole text is the part
+ * raft_ppm_parse() - parse a ratio: an integer followed by ppm, or a decimal percentage
+ * @text: the string to parse
  * @ppm: millionths (out)
  *
- * Return: 0, -EINVAL if it is not a part or finer than a millionth, -ERANGE if
- * it is too large.
+ * Return: 0, -EINVAL if it is malformed or finer than 1 ppm, -ERANGE if it is too large.
  */
 int raft_ppm_parse(const char *text, uint64_t *ppm)
 {
@@ -203,7 +202,6 @@ int raft_ppm_parse(const char *text, uint64_t *ppm)
 	return strcmp(end, "%") ? -EINVAL : 0;
 }
 
-/* The port behind the last colon of @text. */
 static int port_parse(const char *text, uint16_t *port)
 {
 	uint64_t value;
@@ -218,17 +216,16 @@ static int port_parse(const char *text, uint16_t *port)
 }
 
 /**
- * raft_addr_parse() - ADDR:PORT of IPv4, or [ADDR]:PORT of IPv6
- * @text: the whole text; a link-local IPv6 address needs %INTERFACE behind it,
- *	inside the brackets or not in brackets at all before the last colon
- * @addr: what it says (out)
+ * raft_addr_parse() - parse ADDR:PORT for IPv4, or [ADDR]:PORT for IPv6
+ * @text: the string to parse. A link-local IPv6 address must be written ADDR%INTERFACE, and may
+ *     then omit the brackets
+ * @addr: the result (out)
  *
- * Names of hosts are not looked up: a cluster must not depend on DNS.
+ * Host names are not resolved, because a cluster must not depend on DNS.
  *
- * Return: 0; -EINVAL if it is not an address and a port; -ERANGE if the port
- * is not in 1 to 65535; -EDESTADDRREQ if it is the any-address, multicast or
- * the broadcast address; -ENODEV if a link-local address names no interface or
- * another one names one.
+ * Return: 0; -EINVAL if @text is malformed; -ERANGE if the port is not in 1 to 65535; -EDESTADDRREQ
+ * for a wildcard, multicast or broadcast address; -ENODEV if a link-local address lacks an
+ * interface, or any other address has one.
  */
 int raft_addr_parse(const char *text, struct raft_addr *addr)
 {
@@ -252,7 +249,7 @@ int raft_addr_parse(const char *text, struct raft_addr *addr)
 
 	if (inet_pton(AF_INET, host, addr->addr) == 1) {
 		addr->family = AF_INET;
-		/* 224.0.0.0/4 and 240.0.0.0/4, which holds the broadcast. */
+		/* Reject 0.0.0.0/8, multicast, and 240.0.0.0/4, which includes broadcast. */
 		if (!addr->addr[0] || addr->addr[0] >= 224)
 			return -EDESTADDRREQ;
 		return 0;
@@ -288,11 +285,11 @@ int raft_addr_parse(const char *text, struct raft_addr *addr)
 
 /**
  * raft_addr_resolve() - fill the address of a member
- * @addr: what raft_addr_parse() found
+ * @addr: a result of raft_addr_parse()
  * @member: gets family, port, address and the index of the interface (out);
  *	id and flags stay as they are
  *
- * Context: the network namespace of the caller decides about interfaces.
+ * Context: looks up interfaces in the caller's network namespace.
  * Return: 0, -ENODEV if there is no such interface here.
  */
 int raft_addr_resolve(const struct raft_addr *addr,
@@ -315,8 +312,8 @@ int raft_addr_resolve(const struct raft_addr *addr,
 }
 
 /**
- * raft_addr_format() - the text that raft_addr_parse() takes
- * @family: AF_INET or AF_INET6; of any other family: "unknown"
+ * raft_addr_format() - format an address in the syntax of raft_addr_parse()
+ * @family: AF_INET or AF_INET6; any other family yields "unknown"
  * @addr: in network byte order
  * @scope_id: interface index, or 0
  * @port: in host byte order
@@ -366,8 +363,8 @@ static uint32_t le_get(const uint8_t *p, unsigned int n)
 }
 
 /**
- * raft_addr_pack() - an address as configurations in the log have it
- * @member: family, port, scope_id and addr count
+ * raft_addr_pack() - encode an address for a configuration entry
+ * @member: only family, port, scope_id and addr are used
  * @packed: the bytes (out)
  */
 void raft_addr_pack(const struct raft_ioc_member *member,
@@ -379,7 +376,7 @@ void raft_addr_pack(const struct raft_ioc_member *member,
 	memcpy(packed + 8, member->addr, 16);
 }
 
-/* What the kernel takes for the address of one node: kmod/lib/settings.c. */
+/* Apply the kernel's test for a unicast address: see kmod/lib/settings.c. */
 static bool unicast(const struct raft_ioc_member *m)
 {
 	static const uint8_t zero[16], all[4] = { 255, 255, 255, 255 };
@@ -395,12 +392,11 @@ static bool unicast(const struct raft_ioc_member *m)
 }
 
 /**
- * raft_addr_unpack() - an address out of a configuration in a log
- * @member: gets family, port, scope_id and addr, all zero if they are no
- *	address of one node (out); id and flags stay as they are
- * @packed: the bytes, which nobody vouches for
+ * raft_addr_unpack() - decode an address from a configuration entry
+ * @member: gets family, port, scope_id and addr, or zeros on error (out); keeps id and flags
+ * @packed: the untrusted bytes
  *
- * Return: 0, -EINVAL: nobody can be reached there.
+ * Return: 0, or -EINVAL unless it is a unicast address with a port.
  */
 int raft_addr_unpack(struct raft_ioc_member *member,
 		     const uint8_t packed[RAFT_ADDR_PACKED])
@@ -425,7 +421,7 @@ int raft_addr_unpack(struct raft_ioc_member *member,
 }
 
 /**
- * raft_name_valid() - whether a group may be called so
+ * raft_name_valid() - check a group name
  * @name: the name
  *
  * Return: true if it has 1 to RAFT_NAME_LEN - 1 letters, digits, '-', '_' or
@@ -443,13 +439,13 @@ bool raft_name_valid(const char *name)
 }
 
 /**
- * raft_name_hash() - the identity of a group that has none in its file
+ * raft_name_hash() - compute the default group id, for a file without Id
  * @name: name of the group
  *
- * FNV-1a, 64 bits, over the bytes of the name, 1 if that is 0.  This is an
- * interface: every node must come to the same number.
+ * The id is the 64-bit FNV-1a hash of the name, or 1 if that is 0. This must never change, because
+ * all nodes must compute the same id.
  *
- * Return: the identity, never 0.
+ * Return: the group id, never 0.
  */
 uint64_t raft_name_hash(const char *name)
 {
@@ -517,12 +513,12 @@ const char *raft_failed_name(uint32_t failed)
 }
 
 /**
- * raft_member_role() - what a member is to its group, as a word
+ * raft_member_role() - name a member's role in the configuration
  * @flags: RAFT_MEMBER_*
- * @joint: two configurations are in force
+ * @joint: the configuration is joint
  *
- * Return: the word.  Who is joining or leaving is on the way: it will vote once
- * it has caught up or the joint configuration is left, or be a member no more.
+ * Return: the word. A "joining" member becomes a voter once it has caught up or the joint
+ * configuration ends. A "leaving" member is being removed.
  */
 const char *raft_member_role(uint32_t flags, bool joint)
 {
@@ -538,10 +534,10 @@ const char *raft_member_role(uint32_t flags, bool joint)
 }
 
 /**
- * raft_stdio_open() - see to it that stdin, stdout and stderr are open
+ * raft_stdio_open() - ensure that stdin, stdout and stderr are open
  *
- * The first thing that a program does which opens the device or a log: open(2) takes
- * the lowest number that is free, and what is printed would go there.
+ * Call this before opening the device or a log. Otherwise open(2) could return descriptor 1 or 2,
+ * and messages would be written to that file.
  */
 void raft_stdio_open(void)
 {
@@ -555,13 +551,13 @@ void raft_stdio_open(void)
 }
 
 /**
- * raft_pread() - read all of it
+ * raft_pread() - read exactly @len bytes
  * @fd: file or block device
  * @pos: byte position
- * @buf: where to (out)
+ * @buf: destination (out)
  * @len: bytes
  *
- * Return: 0, -EIO if it ends before, or a negative errno of pread(2).
+ * Return: 0, -EIO at a premature end of file, or a negative errno of pread(2).
  */
 int raft_pread(int fd, uint64_t pos, void *buf, size_t len)
 {
@@ -601,7 +597,7 @@ int raft_pwrite(int fd, uint64_t pos, const void *buf, size_t len)
 }
 
 /**
- * raft_clock_ns() - now
+ * raft_clock_ns() - read the monotonic clock
  *
  * Return: CLOCK_MONOTONIC in ns.
  */
@@ -614,7 +610,7 @@ uint64_t raft_clock_ns(void)
 }
 
 /**
- * raft_size_format() - bytes for a person
+ * raft_size_format() - format a size in human-readable form
  * @bytes: the size
  * @buf: text such as "64 MiB" or "1.5 KiB" (out)
  * @size: bytes in @buf
@@ -636,7 +632,7 @@ void raft_size_format(uint64_t bytes, char *buf, size_t size)
 }
 
 /**
- * raft_duration_format() - a duration for a person
+ * raft_duration_format() - format a duration in human-readable form
  * @ns: nanoseconds
  * @buf: text such as "12.3 ms" (out)
  * @size: bytes in @buf
@@ -655,7 +651,7 @@ void raft_duration_format(uint64_t ns, char *buf, size_t size)
 		 units[i]);
 }
 
-/* Bytes of the well-formed character at @s, 0 if there is none. */
+/* Return the length of the UTF-8 character at @s, or 0 if it is malformed. */
 static size_t utf8_char(const unsigned char *s, size_t len)
 {
 	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
@@ -679,9 +675,9 @@ static size_t utf8_char(const unsigned char *s, size_t len)
 }
 
 /**
- * raft_utf8_valid() - whether bytes are a text
+ * raft_utf8_valid() - validate UTF-8
  * @data: the bytes
- * @len: how many
+ * @len: number of bytes
  *
  * Return: true if they are well-formed UTF-8.
  */
@@ -699,13 +695,13 @@ bool raft_utf8_valid(const void *data, size_t len)
 }
 
 /**
- * raft_text_write() - a command for the eyes of a person
- * @out: where to
- * @data: the bytes, from anybody in the cluster
- * @len: how many
+ * raft_text_write() - print a command safely on a terminal
+ * @out: output stream
+ * @data: untrusted bytes
+ * @len: number of bytes
  *
- * Control characters but the tab, the C1 ones too, and what is not UTF-8 come
- * out as \xNN: a command must not be able to write to someone's terminal.
+ * Invalid UTF-8 and control characters (including C1, but not tab) are printed as \xNN, so that a
+ * command cannot inject escape sequences.
  */
 void raft_text_write(FILE *out, const void *data, size_t len)
 {

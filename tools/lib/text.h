@@ -2,7 +2,7 @@
 /*
  * text.h - durations, sizes, addresses, names of states and JSON, as text.
  *
- * Knows no device and no global state; must never print on its own.
+ * These functions do not use /dev/raft or global state, and must not print diagnostics.
  */
 #ifndef _RAFT_TEXT_H
 #define _RAFT_TEXT_H
@@ -23,7 +23,7 @@
 #define RAFT_ADDR_PACKED	24	/* bytes of an address in a configuration */
 
 /**
- * struct raft_addr - an address in a text: an interface may still be a name
+ * struct raft_addr - a parsed address whose interface name is not resolved yet
  * @family: AF_INET or AF_INET6
  * @port: UDP port, host byte order
  * @addr: as in struct raft_ioc_member
@@ -37,8 +37,8 @@ struct raft_addr {
 };
 
 /**
- * struct raft_json - a JSON text on its way out
- * @out: where it goes
+ * struct raft_json - the state of a JSON writer
+ * @out: output stream
  * @depth: open objects and arrays
  * @comma: whether the next value at this depth needs a comma before it
  */

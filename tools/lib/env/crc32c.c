@@ -2,8 +2,8 @@
 /*
  * crc32c.c - the Castagnoli checksum for user-space builds of the core.
  *
- * Same result as the kernel's crc32c(): reflected polynomial 0x82f63b78, no
- * inversion at either end.  Eight tables, eight bytes a step.
+ * The result matches the kernel's crc32c(): reflected polynomial 0x82f63b78, with no initial or
+ * final inversion. The algorithm is slicing-by-8.
  */
 #include "raft_env.h"
 
@@ -27,10 +27,9 @@ __attribute__((constructor)) static void crc32c_init(void)
 
 /**
  * crc32c() - add bytes to a checksum
- * @crc: checksum so far; whoever wants the standard value starts with ~0 and
- *	inverts the result, as in the kernel
+ * @crc: checksum so far. For the standard value, start with ~0 and invert the result
  * @p: bytes
- * @len: how many
+ * @len: number of bytes
  *
  * Return: the new checksum.
  */

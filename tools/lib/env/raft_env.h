@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_env.h - what the pure core needs of the world, user-space edition.
+ * raft_env.h - the kernel types and helpers that the core needs, for user space.
  *
- * The twin of kmod/raft_env.h, same include guard: the unmodified files of
- * kmod/core/ are compiled with this one into the simulator, the fuzzers, the
- * unit tests and raftdump.
+ * This replaces kmod/raft_env.h, and has the same include guard. With it, the files of kmod/core/
+ * compile unmodified into the simulator, the fuzzers, the unit tests and raftdump.
  */
 #ifndef _RAFT_ENV_H
 #define _RAFT_ENV_H
@@ -117,7 +116,7 @@ static inline u64 div64_u64(u64 a, u64 b)
 	return a / b;
 }
 
-/* tools/lib/env/crc32c.c; no inversion at either end, as the kernel's. */
+/* Like the kernel's crc32c(), this has no initial or final inversion. See crc32c.c. */
 u32 crc32c(u32 crc, const void *p, size_t len);
 
 /* As in the kernel, the message is optional.  clang would warn about that before C23. */
