@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# deb.sh - Debian packages of this work tree, into build/deb; from make deb and make deb-module.
+# deb.sh - builds Debian packages into build/deb, for make deb and make deb-module.
 #
 #   deb.sh VERSION         the packages of debian/control
 #   deb.sh VERSION KDIR    raft-module-KVER: the module, built for the kernel of these headers
 #
-# They are built in a copy, whose changelog is made here: a version is a commit, not a release.
+# The build uses a copy of the tree with a generated changelog, because each commit is a version.
 set -eu -o pipefail
 version=${1:?which version} kdir=${2:-} source=raft
 cd "$(dirname "$0")/../.."

@@ -10,7 +10,7 @@ set -eu
 cd "$(dirname "$0")/../.."
 action=$1 dist=tools/dist units=$PREFIX/lib/systemd/system
 
-# remove FILE: unless a Debian package owns it.
+# remove FILE: delete FILE, unless a Debian package owns it.
 remove() {
 	local owner
 	if owner=$(dpkg-query -S "$1" 2>/dev/null || dpkg-query -S "${1#/usr}" 2>/dev/null); then
@@ -20,7 +20,7 @@ remove() {
 	fi
 }
 
-# put MODE SOURCE TARGET: a TARGET that ends with a slash is a folder.
+# put MODE SOURCE TARGET: install or uninstall a file. A TARGET with a trailing slash is a folder.
 put() {
 	local target=$DESTDIR$3
 	[[ $target != */ ]] || target+=${2##*/}
@@ -61,7 +61,7 @@ library() {
 	[ -n "$DESTDIR" ] || [ "$EUID" != 0 ] || /sbin/ldconfig
 }
 
-# manual PACKAGE EXAMPLE...
+# manual PACKAGE EXAMPLE...: install or uninstall the state machine guide and the examples.
 manual() {
 	local file
 	put 644 Documentation/use/state-machine.rst "$PREFIX/share/doc/$1/"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# rpm.sh VERSION - RPM packages of this work tree, into build/rpm; from make rpm.
+# rpm.sh VERSION - builds RPM packages of this work tree into build/rpm, for make rpm.
 set -eu -o pipefail
 die() { echo "rpm.sh: $*" >&2; exit 1; }
 version=${1:?which version} out=build/rpm options=()

@@ -1,13 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0
-# install.sh - the sources of the module to where dkms looks for them.
+# install.sh - copies the sources of the module to /usr/src, for DKMS.
 #
 #   install.sh DESTDIR VERSION
 #
 # With an empty DESTDIR the module is also added, built and installed by dkms(8).
 set -eu
 dest=${1-} version=${2:?version}
-# A version with a blank or slash would be a path; dkms takes neither.
+# The version becomes part of a path, and DKMS accepts neither spaces nor slashes.
 version=$(printf '%s' "$version" | tr -c 'A-Za-z0-9.+~_-' '-')
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../../.." && pwd)
