@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <time.h>
 
-/* Older versions could begin a history without a date.  Its name is then a small term. */
+/* A history is named by its start date. Older versions could use a small term instead. */
 #define FIRST_DATE_MS	1000000000000ULL
 
 static const struct {

@@ -2,9 +2,8 @@
 /*
  * fields.c - the fields of a group and of its peers, for scripts.
  *
- * One table says which there are, what they are called and how they are
- * written; show, dump and JSON follow it.  Names and order of columns are an
- * interface: new ones come last, and those that the loaded module lacks stay, as 0.
+ * Shared tables define the names and formats for show, dump and JSON. Names and column order are a
+ * stable interface: new fields go last, and fields that the loaded module lacks print as 0.
  */
 #include "common.h"
 
@@ -20,15 +19,15 @@ enum field_type {
 	FIELD_U64,
 	FIELD_ROLE,
 	FIELD_FAILED,
-	FIELD_NEVER64,		/* all ones: never */
+	FIELD_NEVER64,		/* a u64; UINT64_MAX prints as "never" */
 	FIELD_ADDR,
 	FIELD_LISTEN,
 	FIELD_GIVEN_UP,
 	FIELD_ALARM,
 	FIELD_FLAG,		/* a bit of a u32 */
-	FIELD_KIND,		/* of a member: RAFT_MEMBER_* */
-	FIELD_KEY,		/* the id of one */
-	FIELD_KEYS,		/* of the group */
+	FIELD_KIND,		/* a member's role, from RAFT_MEMBER_* */
+	FIELD_KEY,		/* a key id */
+	FIELD_KEYS,		/* the ids of all the group's keys */
 };
 
 struct field {
@@ -287,7 +286,7 @@ static void field_json(struct raft_json *j, const struct ctl_snapshot *snap,
 		raft_json_str(j, f->name, (const char *)base + f->offset);
 		break;
 	case FIELD_HEX64:
-		/* Not a number: a reader with doubles would round it. */
+		/* Write a string, because a parser that uses doubles would round a number. */
 		snprintf(text, sizeof(text), "0x%016" PRIx64, u64_at(base, f));
 		raft_json_str(j, f->name, text);
 		break;
@@ -339,8 +338,8 @@ static void field_json(struct raft_json *j, const struct ctl_snapshot *snap,
 
 /**
  * ctl_json_peers() - the members of a group as a JSON array, "peers"
- * @j: the text, in an object
- * @snap: the group
+ * @j: the JSON writer, in an object
+ * @snap: the group's status
  */
 void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap)
 {
@@ -358,8 +357,8 @@ void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap)
 
 /**
  * ctl_json_status() - a group as a JSON object
- * @j: the text
- * @snap: the group
+ * @j: the JSON writer
+ * @snap: the group's status
  */
 void ctl_json_status(struct raft_json *j, const struct ctl_snapshot *snap)
 {
@@ -412,7 +411,7 @@ void ctl_fields_show(const struct ctl_snapshot *snap)
 	for (i = 0; i < snap->st.n_peers; i++) {
 		printf("  peer:");
 		for (k = 0; k < N_PEER_FIELDS; k++) {
-			/* Existing scripts match the end of the peer line. */
+			/* Newer fields get their own line: scripts match the peer line's end. */
 			if (k && peer_fields[k - 1].type == FIELD_KEY)
 				printf("\n  link: to=%u", snap->peers[i].id);
 			printf(" %s=", peer_fields[k].name);
@@ -434,7 +433,7 @@ static void columns_print(const struct ctl_snapshot *snap, const void *base,
 	putchar('\n');
 }
 
-/* What the columns of ctl_fields_dump() are called. */
+/* Print the column names for ctl_fields_dump(). */
 void ctl_fields_dump_header(void)
 {
 	size_t i;

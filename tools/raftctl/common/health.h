@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * health.h - shared by the verdicts on this node (health_node.c) and on the others (health.c).
+ * health.h - helpers for diagnosing this node (health_node.c) and its peers (health.c).
  */
 #ifndef _RAFTCTL_HEALTH_H
 #define _RAFTCTL_HEALTH_H
@@ -11,7 +11,7 @@
 
 unsigned int ctl_node_verdicts(const struct ctl_watch *w, struct ctl_health *out);
 
-/* The kernel warns from here on, too: a leader steps down at four times as much. */
+/* The delay at which the kernel also warns. A leader steps down at four times this delay. */
 static inline uint64_t slow_ns(const struct raft_ioc_status *st)
 {
 	return st->election_timeout_ms * RAFT_NS_PER_MS / 4;

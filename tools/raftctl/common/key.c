@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * key.c - what a key is called: by its id, the same in the kernel and here.
+ * key.c - formats key ids in the same way as the kernel.
  *
- * Keeps no key, and prints nothing.
+ * This file stores no keys and prints nothing.
  */
 #include "common.h"
 
 /**
- * raft_key_word() - an id as people see it
- * @id: of a key, 0: none
- * @word: room for it
+ * raft_key_word() - format a key id
+ * @id: the key id, or 0 for "none"
+ * @word: output buffer
  *
  * Return: @word.
  */
@@ -23,11 +23,11 @@ const char *raft_key_word(uint32_t id, char word[RAFT_KEY_WORD])
 }
 
 /**
- * raft_keys_words() - the ids of a group's keys
+ * raft_keys_words() - format a list of key ids
  * @id: the ids
- * @n: how many; 0 is the same as one that is none
- * @between: two characters at most
- * @words: room for them
+ * @n: number of ids; 0 yields "none"
+ * @between: a separator of at most two characters
+ * @words: output buffer
  *
  * Return: @words.
  */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * key_file.c - the file with the keys of a group: one a line, in base64, or the word "none".
+ * key_file.c - parses a group's key file, in which each line is a base64 key or "none".
  *
- * A file with a mistake is refused as a whole, and each mistake is told with its line.  The
- * line itself is never quoted, for it may be a key with a letter too much.  What was read of
- * the file is wiped.
+ * Any error rejects the whole file. Messages give the line number but never quote the line, which
+ * may be a slightly mistyped key. The read buffer is wiped afterwards.
  */
 #include "common.h"
 
@@ -27,7 +26,7 @@ struct reader {
 	FILE *err;
 	unsigned int line;
 	unsigned int errors;
-	unsigned int lines[RAFT_KEYS_MAX];	/* of the keys */
+	unsigned int lines[RAFT_KEYS_MAX];	/* line number of each key */
 };
 
 __attribute__((format(printf, 2, 3)))
@@ -90,7 +89,7 @@ static void word_parse(struct reader *r, const char *text, size_t len)
 	sodium_memzero(&key, sizeof(key));
 }
 
-/* White space at both ends means nothing, as the line ends of Windows. */
+/* Ignore comments and surrounding white space, including the CR of Windows line endings. */
 static void line_parse(struct reader *r, const char *text, size_t len)
 {
 	const char *comment = memchr(text, '#', len);
@@ -106,14 +105,14 @@ static void line_parse(struct reader *r, const char *text, size_t len)
 }
 
 /**
- * raft_keyring_parse() - read a file that is in memory
- * @ring: the keys (out), for raft_keyring_wipe()
+ * raft_keyring_parse() - parse a key file from memory
+ * @ring: the keys (out); the caller must wipe them
  * @file: name of the file for messages
  * @text: the file, not NUL-terminated
- * @len: its bytes
- * @err: where complaints go
+ * @len: length of @text
+ * @err: stream for error messages
  *
- * Return: how many complaints there were; @ring is good if none.
+ * Return: the number of errors. @ring is valid only if that is 0.
  */
 unsigned int raft_keyring_parse(struct raft_keyring *ring, const char *file,
 				const char *text, size_t len, FILE *err)
@@ -127,7 +126,7 @@ unsigned int raft_keyring_parse(struct raft_keyring *ring, const char *file,
 		complain(&r, "a NUL byte, expected text: save the file as UTF-8");
 		return r.errors;
 	}
-	/* Editors of Windows begin UTF-8 with a mark that means nothing. */
+	/* Skip the UTF-8 byte-order mark that Windows editors add. */
 	if (len >= 3 && !memcmp(text, "\xef\xbb\xbf", 3)) {
 		text += 3;
 		len -= 3;
@@ -170,13 +169,13 @@ static ssize_t all_read(int fd, char *buf, size_t size)
 }
 
 /**
- * raft_keyring_load() - read the file with the keys of a group
- * @ring: the keys (out), for raft_keyring_wipe()
+ * raft_keyring_load() - read and parse a group's key file
+ * @ring: the keys (out); the caller must wipe them
  * @file: its path
- * @err: where complaints go
+ * @err: stream for error messages
  *
- * Return: 0; -EINVAL if there were complaints; -EPERM if others can read the file; or the
- * negative errno with which it could not be read.  It has complained of each.
+ * Return: 0; -EINVAL if the file is invalid; -EPERM if other users have access to it; or the
+ * negative errno of reading it. Every failure is reported to @err.
  */
 int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err)
 {
@@ -215,8 +214,8 @@ int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err)
 }
 
 /**
- * raft_keyring_wipe() - forget keys
- * @ring: they
+ * raft_keyring_wipe() - erase keys from memory
+ * @ring: the keys
  */
 void raft_keyring_wipe(struct raft_keyring *ring)
 {

@@ -21,10 +21,10 @@ static struct {
 	char label[64];		/* empty if no phase is running */
 	enum progress_unit unit;
 	uint64_t since;		/* time of the phase's first update, or 0 */
-	uint64_t first;		/* amount that was done by then */
+	uint64_t first;		/* progress at the first update */
 	uint64_t draw_at;
-	bool drawn;		/* in this phase or an earlier one */
-	int width;		/* of the text on the screen */
+	bool drawn;		/* any phase has drawn the line */
+	int width;		/* length of the text on the screen */
 } line;
 
 void progress_start(const char *label, enum progress_unit unit)

@@ -10,14 +10,14 @@
 
 #define SAMPLE_ENTRIES	100
 
-/* The average size of the entries on disk, or the least size if the log does not show it. */
+/* Estimate the average entry size on disk. Without enough data, assume the minimum size. */
 static uint64_t entry_bytes(const struct raft_ioc_status *st)
 {
 	uint64_t unused = st->log_room + raft_disk_reserve(st->log_size) + CTL_LOG_OVERHEAD;
 	uint64_t used = st->log_size - min_t(uint64_t, st->log_size, unused);
 	uint64_t held = st->last + 1 - st->first;
 
-	/* Once a log has been cut, the unusable end of its ring looks used, too. */
+	/* After compaction, the unusable end of the ring also counts as used. */
 	if (held && (st->first == 1 ? held >= SAMPLE_ENTRIES || used > st->log_size / 2 :
 		     held < st->retain_entries && used > st->log_size / 8 * 5))
 		return used / held ?: 1;

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #define QUERY_S		10
-#define ADOPT_S		30	/* The unit finds the node running, and only syncs its notes. */
+#define ADOPT_S		30	/* The node already runs, so the unit only syncs NAME.place. */
 #define JOB_S		100	/* Longer than systemd's default timeout of 90 s. */
 #define ENDLESS_STOP_S	3600
 #define NOTICE_S	15
@@ -140,7 +140,7 @@ bool ctl_systemctl_unit(const char *name, const char *verb, const char *unit, co
 	return false;
 }
 
-/* The same for the unit PREFIX@NAME.service, without an option. */
+/* Like ctl_systemctl_unit(), for PREFIX@NAME.service and without an option. */
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
 {
 	char unit[NAME_MAX];
@@ -178,7 +178,10 @@ char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
 	return text;
 }
 
-/* Queue the units that start with the group, such as its keeper.  A mount might hide the log. */
+/*
+ * Queue the units that start with the group, such as its keeper. Skip mount units, which might hide
+ * the log.
+ */
 static void dependencies_start(const char *name)
 {
 	const char *args[CTL_SYSTEMCTL_ARGS] = { "start", "--no-block", "--" }, *unit;
@@ -188,7 +191,7 @@ static void dependencies_start(const char *name)
 
 	while ((unit = strsep(&rest, " ")) && n < CTL_SYSTEMCTL_ARGS - 1)
 		if (strchr(unit, '.') && strcmp(strrchr(unit, '.'), ".mount") &&
-		    strcmp(unit, "sysinit.target"))	/* It wants all mounts of /etc/fstab. */
+		    strcmp(unit, "sysinit.target"))	/* It pulls in all mounts of /etc/fstab. */
 			args[n++] = unit;
 	if (n > 3)
 		ctl_systemctl_output(args, output);
@@ -232,7 +235,7 @@ void ctl_unit_start(const char *name)
 		dependencies_start(name);
 }
 
-/* The same, but only if the unit is enabled. */
+/* Like ctl_unit_start(), but only if the unit is enabled. */
 void ctl_unit_adopt(const char *name)
 {
 	if (ctl_unit_is_enabled(name))

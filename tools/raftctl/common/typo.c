@@ -32,7 +32,7 @@ static size_t edit_distance(const char *a, size_t n, const char *b, size_t m)
 	return d[n][m];
 }
 
-/* Make @candidate the guess if it resembles the typed word, up to any '=', more than all before. */
+/* Keep @candidate if it is the closest match so far to the typed word, up to any '='. */
 void ctl_guess_try(struct ctl_guess *guess, const char *candidate)
 {
 	size_t n = strcspn(guess->typed, "="), m = strlen(candidate), distance;

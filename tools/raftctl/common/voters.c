@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * voters.c - is there a majority, and what keeps it from its work?  As far as this node
- * can tell.
+ * voters.c - determines from this node's view whether the group has a working quorum.
  *
- * A leader hears every member.  A follower hears the leader only, which has a
- * majority.  Who looks for a leader hears those who answer it.
+ * A leader hears from every member. A follower hears only from the leader, whose existence implies
+ * a quorum. A candidate hears from the nodes that answer its vote requests.
  */
 #include "common.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
-/* Who looks for a leader asks the others at least once in two election timeouts. */
+/* In election timeouts. A node without a leader campaigns at least once every two timeouts. */
 #define ASKS_WITHIN	3
 
 #define POLL_US		50000
 #define LISTEN_TIMEOUTS	4
 #define LISTEN_MS_MAX	30000
 
-/* Whether a member votes in the configuration that is to be, or in the old one. */
+/* Is @p a voter in the new configuration or, with @old, in the old one? */
 static bool votes(const struct raft_ioc_peer *p, bool old)
 {
 	if (old)
@@ -27,9 +26,9 @@ static bool votes(const struct raft_ioc_peer *p, bool old)
 }
 
 /**
- * ctl_heard() - does this node hear a member?
- * @snap: the group
- * @p: one of @snap->peers; this node hears itself unless it has failed
+ * ctl_heard() - is this node in contact with a member?
+ * @snap: the group's status
+ * @p: one of @snap->peers; this node itself counts unless it has failed or is lost
  *
  * Return: true if so.
  */
@@ -78,9 +77,9 @@ static struct ctl_majority count(const struct ctl_snapshot *snap, bool old)
 }
 
 /**
- * ctl_majority() - how many voters there are, are heard and are needed
- * @snap: the group
- * @m: while two configurations are in force, of the one that lacks more (out)
+ * ctl_majority() - count the voters, the reachable voters and the quorum size
+ * @snap: the group's status
+ * @m: the counts; in a joint configuration, those of the half with the smaller margin (out)
  */
 void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 {
@@ -95,8 +94,8 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 }
 
 /*
- * A follower knows of the others only that the leader heard them about a timeout ago, or later, and
- * that they are not stalled.
+ * Was @p alive within the last @ns? A follower has only the leader's report that another follower
+ * is not stalled, and has replied within about one election timeout.
  */
 static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
 			 uint64_t ns)
@@ -108,7 +107,7 @@ static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_
 	return ctl_heard(snap, p) && !(p->flags & RAFT_PEER_LOST) && p->heard_ns <= ns;
 }
 
-/* Would stopping this node take the quorum from three or more voters? */
+/* Would stopping this node break the quorum? Groups with fewer than three voters are exempt. */
 static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t within_ns)
 {
 	const struct raft_ioc_peer *p, *self = ctl_peer(snap, snap->st.node_id);
@@ -129,13 +128,13 @@ static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t withi
 }
 
 /**
- * ctl_stop_check() - may a command restart this node, as far as the quorum is concerned?
+ * ctl_stop_check() - check that the group keeps its quorum if this node stops
  * @fd: attached to the group
- * @snap: the group, which is looked at again
- * @remedy: how to go on all the same, for the refusal
+ * @snap: the group's status, which is refreshed
+ * @remedy: advice to append to the error message
  *
- * A voter counts only if it is heard from now on, because it may have stopped a moment ago.  As for
- * a membership change, a stalled voter does not count.
+ * A voter counts only if it is heard from after this call begins, because it may have just stopped.
+ * As in a membership change, a stalled voter does not count.
  *
  * Return: an exit code.
  */
@@ -170,10 +169,10 @@ static void count_print(const struct ctl_snapshot *snap, bool old, char *buf, si
 }
 
 /**
- * ctl_voters() - how many voters there are, are heard and are needed
- * @snap: the group
- * @buf: the words (out)
- * @size: bytes at @buf, CTL_VOTERS_LEN are enough
+ * ctl_voters() - describe the number of voters, the reachable voters and the quorum size
+ * @snap: the group's status
+ * @buf: the text (out)
+ * @size: size of @buf; CTL_VOTERS_LEN is enough
  *
  * Return: false if no member is known.
  */
