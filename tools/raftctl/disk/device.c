@@ -32,7 +32,7 @@ bool device_is_written(const char *path)
 	return written;
 }
 
-/* A device has no folder for its snapshot files.  Returns true if @conf has been given one. */
+/* A log on a device has no folder for snapshots, so set a default path. Returns true if it did. */
 bool device_snapshots_default(struct raft_conf *conf, const char *log)
 {
 	if (*conf->snapshots || !device_is_at(log))
@@ -43,8 +43,8 @@ bool device_snapshots_default(struct raft_conf *conf, const char *log)
 }
 
 /*
- * Fill the new, failed log of @group_id with zeros again.  It counts as unfinished until its first
- * block goes, so an interrupted erasure can be repeated.  Returns 0 or a negative errno.
+ * Zero the new log of @group_id after a failure. The first block marks the log as unfinished and is
+ * erased last, so an interrupted erasure can be repeated. Returns 0 or a negative errno.
  */
 int log_erase(const struct raft_logfile *log, u64 group_id)
 {

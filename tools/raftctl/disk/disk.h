@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * disk.h - a node's files while no kernel has them open, and output files.
+ * disk.h - offline access to a node's files, and the output files of commands.
  */
 #ifndef _RAFTCTL_DISK_H
 #define _RAFTCTL_DISK_H
@@ -9,17 +9,17 @@
 #include "offline.h"
 
 /*
- * logfile.c - the file or block device of a log, before the kernel gets it.
+ * logfile.c - prepares a log's file or block device for the kernel.
  *
- * Makes, fills with zeros, locks and opens it.  Must never write to a file that
- * holds anything but zeros, and never shrinks one.
+ * It creates, zero-fills, locks and opens the log. It must never shrink a file, or write to one
+ * that contains nonzero data.
  */
 
 /**
  * struct raft_logfile - an open log
- * @fd: open for reading and, unless by raft_logfile_read(), writing; locked
+ * @fd: the locked file; read-only from raft_logfile_read(), and otherwise read-write
  * @size: bytes
- * @made: the file was made just now
+ * @made: the file has just been created
  * @blank: it holds zeros only: RAFT_START_CREATE may format it
  */
 struct raft_logfile {
@@ -29,7 +29,7 @@ struct raft_logfile {
 	bool blank;
 };
 
-/* A file with the path of a log and this suffix: a resize has stopped the node. */
+/* Suffix of a marker file beside the log, which records that a resize has stopped the node. */
 #define RESIZE_MARKER	".resizing"
 
 int raft_logfile_open(struct raft_logfile *log, const char *path,
@@ -57,14 +57,14 @@ void device_discard(const char *path, u64 group_id, u32 node);
 /* storage.c - these print their errors, and return an exit code. */
 
 struct node_storage {
-	char path[3][PATH_MAX];	/* of a node's log, and of its two snapshot files */
+	char path[3][PATH_MAX];	/* the log, then the two snapshot files */
 	uint64_t group_id;
 	uint32_t node;
 	bool is_inherited;	/* the log is a device that had this node's data before */
 };
 
 int storage_find(const struct raft_conf *conf, struct node_storage *storage);
-/* May a new node write there?  If it fails later, storage_remove() leaves all as it was. */
+/* Check that a new node may use these paths, so that storage_remove() is a safe rollback. */
 int storage_check(const char *name, struct node_storage *storage);
 void storage_remove(const struct node_storage *storage);
 void storage_remove_unused(const struct node_storage *s);
@@ -131,14 +131,14 @@ int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 
 int log_writer_mark_unfinished(int fd, u64 group_id);
 /* Before the first append: the log starts after this entry, which a snapshot must cover. */
 void log_writer_set_base(struct log_writer *w, u64 index, u64 term);
-/* The record's place in the file is ignored.  -ENOSPC if the log is too small. */
+/* Append a record, ignoring its old position. Returns -ENOSPC if the log is too small. */
 int log_writer_append(struct log_writer *w, const struct raft_disk_record *rec, const void *data);
 /* Append the configuration, and make the log valid.  -EILSEQ if it does not read back. */
 int log_writer_finish(struct log_writer *w, bool close_sessions);
-#define LOG_CLOSING_ENTRIES	(2 * RAFT_SESSIONS_MAX)	/* that @close_sessions adds */
+#define LOG_CLOSING_ENTRIES	(2 * RAFT_SESSIONS_MAX)	/* entries that @close_sessions adds */
 void log_writer_free(struct log_writer *w);
 
-/* Instead of the calls to begin and finish: keep the identity and the hard state of a log. */
+/* Variants of log_writer_begin() and log_writer_finish() that keep a log's ids and hard state. */
 int log_writer_begin_copy(struct log_writer *w, const struct raft_logfile *file,
 			  const struct raft_disk_scan *old);
 int log_writer_finish_copy(struct log_writer *w);
@@ -174,13 +174,13 @@ u64 log_size_to_join(const struct leader_log *leader, const struct raft_ioc_star
 int log_size_join_check(const struct leader_log *leader, const struct raft_conf *conf,
 			const char *log);
 
-/* log_copy.c - copies a log into a file of another size.  Errors are as of offline_log_scan(). */
+/* log_copy.c - copies a log into a file of another size. For errors, see offline_log_scan(). */
 
 struct log_copy {
-	struct raft_disk_scan scan;	/* of the old log; the caller sets the expected ids */
-	const struct raft_ioc_start *settings;	/* of the node; set by the caller */
+	struct raft_disk_scan scan;	/* scan of the old log; the caller sets the ids */
+	const struct raft_ioc_start *settings;	/* the node's settings; set by the caller */
 	u64 needed;			/* the smallest size for the copy */
-	bool for_retention;		/* the entries would fit in less, but not stay */
+	bool for_retention;		/* @needed was raised so that retention drops nothing */
 };
 
 /* Only check the log, and set @c->needed.  @running: the node may be writing the log. */
@@ -200,8 +200,8 @@ int log_copy_write(struct log_copy *c, int from, const struct raft_logfile *to);
 struct replacement {
 	int fd;			/* the new file, open for reading and writing */
 	unsigned int flags;
-	bool named;		/* it has been given the name @temp */
-	bool done;		/* it has the name @path, even if the last sync failed */
+	bool named;		/* the new file is linked at @temp */
+	bool done;		/* renamed to @path, even if the last sync failed */
 	char path[PATH_MAX];
 	char temp[PATH_MAX];
 };
@@ -211,7 +211,7 @@ int replace_begin(struct replacement *r, const char *path, mode_t mode, unsigned
 int replace_commit(struct replacement *r);
 /* Close the new file, and discard it unless it was committed. */
 void replace_end(struct replacement *r);
-/* All three steps, for a text. */
+/* Replace a file with @text: begin, commit and end in one call. */
 int replace_file(const char *path, const char *text, mode_t mode, unsigned int flags);
 
 /* conf_change.c - these print their errors, and return an exit code. */

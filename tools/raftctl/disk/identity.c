@@ -13,7 +13,7 @@
 /**
  * ctl_identity_is() - is a file the log of a node?
  * @fd: the file, which a group may be using
- * @group: identity of the group
+ * @group: the group id
  * @node: id of the node
  *
  * Return: true if so.
@@ -26,7 +26,7 @@ bool ctl_identity_is(int fd, uint64_t group, uint32_t node)
 	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
 }
 
-/* The same for the file or device at @path. */
+/* Like ctl_identity_is(), for the file or device at @path. */
 bool ctl_identity_at(const char *path, uint64_t group, uint32_t node)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
@@ -60,7 +60,7 @@ uint32_t ctl_identity_node(const char *path)
 	return le32_to_cpu(super_at(path).node_id);
 }
 
-/* The hard state is read before the first entry. */
+/* Stop the scan at the first entry. The hard state has been read by then. */
 static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
 	(void)ctx;
@@ -83,8 +83,8 @@ static int state_read(const char *path, uint64_t group, uint32_t node, struct ra
 }
 
 /*
- * Was the log at @path last started before @incarnation?  Each start raises the incarnation, at
- * least to the time of day.  False for a log that cannot tell: the kernel judges damage.
+ * Was the log at @path last started before @incarnation? Each start raises the incarnation, at
+ * least to the current time. Returns false for an unreadable log, which is left to the kernel.
  */
 bool ctl_identity_is_older(const char *path, uint64_t group, uint32_t node, uint64_t incarnation)
 {
@@ -94,7 +94,7 @@ bool ctl_identity_is_older(const char *path, uint64_t group, uint32_t node, uint
 	return (!err || err == -ECANCELED) && st.incarnation < incarnation;
 }
 
-/* Is the log at @path one of this node that raftctl has written, and that was never started? */
+/* Is @path a log that raftctl wrote for this node, and that was never started? */
 bool ctl_identity_is_unused(const char *path, uint64_t group, uint32_t node)
 {
 	struct raft_disk_state st;

@@ -13,10 +13,10 @@ struct pass {
 	struct log_copy *copy;
 	const struct raft_logfile *to;	/* NULL: only measure */
 	struct log_writer writer;
-	u64 bytes;			/* of the records so far */
+	u64 bytes;			/* total size of the records so far */
 };
 
-/* A copy that is no smaller than the log makes the node drop nothing that it would have kept. */
+/* Compute the copy's minimum size. Retention never requires more than the old log's size. */
 static void size_choose(struct log_copy *c, u64 bytes)
 {
 	u64 to_fit = log_size_to_fit(0, bytes);
@@ -27,7 +27,7 @@ static void size_choose(struct log_copy *c, u64 bytes)
 	c->needed = c->for_retention ? to_keep : to_fit;
 }
 
-/* The scan has read the superblock and the hard state by its first entry, if there is one. */
+/* Start the writer lazily, because it needs the superblock and hard state from the scan. */
 static int begin_once(struct pass *p)
 {
 	return p->writer.buf ? 0 : log_writer_begin_copy(&p->writer, p->to, &p->copy->scan);
@@ -79,7 +79,7 @@ int log_copy_write(struct log_copy *c, int from, const struct raft_logfile *to)
 		err = -E2BIG;
 	if (!err) {
 		err = begin_once(&p) ?: log_writer_finish_copy(&p.writer);
-		/* It is not the old log that is damaged. */
+		/* The copy failed verification. -EILSEQ would blame the old log. */
 		if (err == -EILSEQ)
 			err = -EIO;
 	}

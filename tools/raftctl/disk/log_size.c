@@ -10,7 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* log_writer_size() has this much to spare for the reserve. */
+/* The part of the log's reserve that log_writer_size() already includes. */
 #define SPARE_BYTES	(128u << 10)
 
 int log_size_parse(const char *text, uint64_t *bytes)
@@ -42,7 +42,10 @@ static bool module_has_reserve(void)
 	return features & RAFT_FEATURE_LOG_RESERVE;
 }
 
-/* The part of a log that retention keeps.  An older module drops half of it above SnapshotAt. */
+/*
+ * The percentage of a log that retention keeps. An older module drops half of the log once usage
+ * exceeds SnapshotAt.
+ */
 static u32 kept_percent(const struct raft_ioc_start *settings)
 {
 	struct raft_conf conf = { .settings = *settings };

@@ -181,8 +181,8 @@ static int append_configuration(struct log_writer *w)
 }
 
 /*
- * Only eviction closes a session, so this fills the table with sessions that nobody is told about.
- * No-ops come first, because a client may hold an id from just past the end of the old data.
+ * Close all sessions. Only eviction can do that, so fill the session table with dummy sessions.
+ * No-ops come first, because a client may hold a session id from just past the end of the old data.
  */
 static int evict_sessions(struct log_writer *w)
 {
@@ -248,7 +248,7 @@ int log_writer_finish(struct log_writer *w, bool close_sessions)
 	       log_writer_finish_copy(w);
 }
 
-/* Zeros stay a hole, as in the kernel. */
+/* Like the kernel, skip all-zero data to keep the file sparse. */
 int snapshot_file_write(int fd, u64 offset, const void *data, size_t len)
 {
 	const u8 *p = data;

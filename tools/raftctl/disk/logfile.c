@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * logfile.c - make, fill, lock and open the file or block device of a log.
+ * logfile.c - creates, fills, locks and opens a log's file or block device.
  *
- * A new file is written full of zeros, not only allocated: the log overwrites
- * in place, and an extent that was never written would need a journal commit of
- * the file system for each first write.  A crash in the middle leaves a file of
- * zeros that is too short; the next run goes on with it.
+ * A new file is filled with zeros, not just allocated. The log is overwritten in place, and the
+ * first write to each unwritten extent would need a journal commit. A crash during the fill leaves
+ * a short file of zeros, which the next run completes.
  *
- * The lock is flock(2): it belongs to the open file, which the kernel keeps, so
- * it lasts as long as the group runs and not only as long as this program.
- * udev takes the same lock while it probes a whole disk, which it does after each close.
+ * The flock(2) lock belongs to the open file, which the kernel keeps. So it outlives this program,
+ * and lasts as long as the group runs. udev takes the same lock while it probes a whole disk, which
+ * it does after each close.
  */
 #include "disk.h"
 
@@ -38,7 +37,7 @@
 
 /**
  * raft_logfile_dir_sync() - make a new file survive a crash
- * @path: of the file, whose directory is synced
+ * @path: the file whose directory is synced
  *
  * Return: 0, or a negative errno of open(2) or fsync(2).
  */
@@ -57,8 +56,8 @@ int raft_logfile_dir_sync(const char *path)
 }
 
 /**
- * raft_logfile_dir_make() - make the directory of a file, unless it is there
- * @path: of the file; the parent of its directory must be there
+ * raft_logfile_dir_make() - create a file's directory if it is missing
+ * @path: the file; the parent of its directory must exist
  *
  * Return: 0, or a negative errno of mkdir(2) or fsync(2).
  */
@@ -89,7 +88,7 @@ static int there_open(struct raft_logfile *log, const char *path, int mode)
 	}
 }
 
-/* A file in the place of a device would be in memory, and gone at the next boot. */
+/* A regular file created under /dev by mistake would be in memory, and lost at the next boot. */
 bool raft_logfile_names_device(const char *path)
 {
 	return !strncmp(path, "/dev/", strlen("/dev/")) &&
@@ -114,7 +113,7 @@ static int file_open(struct raft_logfile *log, const char *path, bool make)
 	}
 	if (errno != EEXIST)
 		return -errno;
-	/* Another program has just made it, or this is a link to nothing. */
+	/* Another program has just created the file, or the path is a dangling symlink. */
 	ret = there_open(log, path, O_RDWR);
 	return ret == -ENOENT ? -ENOLINK : ret;
 }
@@ -137,7 +136,7 @@ static int file_fill(int fd, uint64_t size)
 	return ret;
 }
 
-/* Whether there are only zeros; a log shows that it is one in its first KiB. */
+/* Set @blank if the file contains only zeros. */
 int raft_logfile_is_blank(int fd, uint64_t size, bool *blank)
 {
 	unsigned char *buf;
@@ -149,7 +148,7 @@ int raft_logfile_is_blank(int fd, uint64_t size, bool *blank)
 	if (posix_memalign((void **)&buf, ALIGN, CHUNK))
 		return -ENOMEM;
 	while (pos < size) {
-		/* The superblock tells in most cases: read only that first. */
+		/* A formatted log has a nonzero superblock, so start with a small read. */
 		n = pread(fd, buf, pos ? CHUNK : ALIGN, pos);
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -203,7 +202,7 @@ static int lock_take(int fd, bool is_device)
 	return 0;
 }
 
-/* Is it something that can hold a log, and nobody else's?  And its size. */
+/* Check the file type, lock the file, and get its size. */
 static int claim(struct raft_logfile *log, struct stat *st)
 {
 	int ret;
@@ -217,7 +216,7 @@ static int claim(struct raft_logfile *log, struct stat *st)
 	ret = lock_take(log->fd, S_ISBLK(st->st_mode));
 	if (ret)
 		return ret;
-	/* Only now: another raftctl may have been filling it, or has removed it. */
+	/* Stat again under the lock: another raftctl may have filled or removed the file. */
 	if (fstat(log->fd, st))
 		return -errno;
 	if (S_ISREG(st->st_mode) && !st->st_nlink)
@@ -233,7 +232,7 @@ bool raft_logfile_is_copy_on_write(int fd)
 	return !fstatfs(fd, &fs) && (fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == ZFS_MAGIC);
 }
 
-/* Have btrfs overwrite an empty file in place.  ZFS refuses, and the log works all the same. */
+/* Make btrfs overwrite in place; the file must be empty. ZFS refuses, which is harmless. */
 static void disable_copy_on_write(int fd)
 {
 	int flags;
@@ -288,7 +287,7 @@ static int settle_resize(const char *path)
 	return ret == -EINVAL || ret == -EACCES || ret == -EROFS ? 0 : ret;
 }
 
-/* The node of this log runs, so no resize has to start it. */
+/* Remove the resize marker: the node is running, so a repeated resize need not start it. */
 void raft_logfile_started(const char *path)
 {
 	remove_beside(path, RESIZE_MARKER);
@@ -319,19 +318,19 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 }
 
 /**
- * raft_logfile_open() - open a log, or make one
+ * raft_logfile_open() - open or create a log
  * @log: the log (out); the caller closes @log->fd
  * @path: its file or block device
- * @size: bytes it is to have if it must be made, 0: it must be there
+ * @size: size of a new log in bytes, or 0 if the log must exist
  *
- * A file that is there keeps its size, unless all of it is zeros and it is
- * shorter than @size: then an earlier attempt was cut short.  A file that was
- * made is removed again if something fails, unless another program has it by then.
+ * An existing file keeps its size, unless it is all zeros and shorter than @size, as after an
+ * interrupted attempt. On failure, a newly created file is removed unless another program has
+ * locked it.
  *
- * Return: 0; -EBUSY if it is locked; -ENXIO if it is of another kind; -EFBIG if
- * it is below RAFT_LOG_MIN; -ENOENT if it is not there and @size is 0; -ENOLINK if
- * it is a link to a file that is not there; -ENODEV if it is a device that is not there; -EUCLEAN
- * if a resize has left it over; or any negative errno of open(2), mkdir(2), write(2) or fsync(2).
+ * Return: 0; -EBUSY if it is locked; -ENXIO if it is neither a file nor a block device; -EFBIG if
+ * it is smaller than RAFT_LOG_MIN; -ENOENT if it is missing and @size is 0; -ENOLINK for a dangling
+ * symlink; -ENODEV for a missing device; -EUCLEAN for a leftover of a resize; or any negative errno
+ * of open(2), mkdir(2), write(2) or fsync(2).
  */
 int raft_logfile_open(struct raft_logfile *log, const char *path,
 		      uint64_t size)
@@ -355,14 +354,13 @@ int raft_logfile_open(struct raft_logfile *log, const char *path,
 }
 
 /**
- * raft_logfile_read() - open a log to read it only
+ * raft_logfile_read() - open a log read-only
  * @log: the log (out); the caller closes @log->fd
- * @path: its file or block device, which must be there
+ * @path: an existing file or block device
  *
- * Locked all the same: no group can use it meanwhile.  Whether it is blank is
- * not looked at.
+ * The log is still locked, so that no group can use it meanwhile. @log->blank is not set.
  *
- * Return: 0; -EBUSY if it is locked; -ENXIO if it is of another kind; or any
+ * Return: 0; -EBUSY if it is locked; -ENXIO if it is neither a file nor a block device; or any
  * negative errno of open(2).
  */
 int raft_logfile_read(struct raft_logfile *log, const char *path)

@@ -61,7 +61,7 @@ static struct mount_unit mount_parse(char **rest)
 	return m;
 }
 
-/* A mount that was made by hand has no file, and a masked one is not loaded. */
+/* A manual mount has no unit file, and a masked mount unit is not loaded. */
 static bool mount_is_missing(const struct mount_unit *m)
 {
 	return *m->file && !strcmp(m->load_state, "loaded") && strcmp(m->active_state, "active") &&

@@ -57,7 +57,7 @@ void storage_remove(const struct node_storage *s)
 	struct stat st;
 	int i;
 
-	/* The log goes last, because it identifies the other files. */
+	/* Remove the log last, because it identifies the other files. */
 	for (i = 2; i >= 0; i--)
 		if (!lstat(s->path[i], &st) && S_ISREG(st.st_mode) && !unlink(s->path[i]))
 			raft_logfile_dir_sync(s->path[i]);
