@@ -74,7 +74,7 @@ bool ctl_discard_is_shared(const char *name, const char *path)
 	return shared;
 }
 
-/* Has this machine left the group @name?  If so, @place tells as which node. */
+/* Has this machine left the group @name? If so, @place has its former node id. */
 bool ctl_discard_is_noted(const char *name, struct ctl_place *place)
 {
 	struct raft_conf conf;

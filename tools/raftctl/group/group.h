@@ -28,14 +28,14 @@ extern const struct ctl_command ctl_genkey_command;
 /* place.c */
 
 /**
- * struct ctl_place - how a group was last started
+ * struct ctl_place - the note of a node's last start, stored in NAME.place
  * @log: path of its log
  * @group_id: the group, 0 if not known
  * @node: this node, 0 if not known
- * @incarnation: that start, 0 if not known
+ * @incarnation: the incarnation of that start, 0 if not known
  * @commit: the commit index at the stop, 0 if not known
- * @stamp: ctl_place_stamp() of the log at the stop, 0 if the log had left its path
- * @left: when raftctl leave gave the node up, in seconds since 1970, or 0
+ * @stamp: ctl_place_stamp() of the log at the stop, 0 if the log was moved or deleted
+ * @left: time of raftctl leave, in seconds since 1970, or 0
  * @only_in_conf: /var/lib/raft has no copy of this note
  */
 struct ctl_place {
@@ -72,8 +72,8 @@ bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 enum last_log_use {
 	LAST_LOG_START,		/* a start, as at boot */
 	LAST_LOG_BY_HAND,	/* a plain up, which may create a new log */
-	LAST_LOG_AS_NODE,	/* the same, but the operator has chosen the node id */
-	LAST_LOG_READ,		/* a copy, by a command that has --log */
+	LAST_LOG_AS_NODE,	/* a plain up with an explicit node id */
+	LAST_LOG_READ,		/* a command with a --log option copies the log */
 };
 
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use);
@@ -118,17 +118,16 @@ bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring 
 /* up.c */
 
 /**
- * struct ctl_up_options - how to start what a configuration describes
+ * struct ctl_up_options - options for starting a configured group
  * @log: path of the log that overrides the configuration's, or NULL
  * @module: path of raft.ko if modprobe does not find it, or NULL
- * @no_create: the log must be there
- * @boot: as at each boot: a log is made the first time only, and a group that runs
- *	already does no harm
- * @named: it is a group of /etc/raft, for which that is noted
- * @by_address: this machine's address has chosen the node
- * @all: all groups of /etc/raft; those that run already are fine
+ * @no_create: the log must exist
+ * @boot: boot mode: create a log only at the first start, and accept an already running group
+ * @named: the group is configured in /etc/raft, so its start is recorded in NAME.place
+ * @by_address: the node id was derived from this machine's address
+ * @all: start all groups of /etc/raft, and accept those that already run
  * @fresh: this node was off for longer than any lease
- * @lost_nothing: a new log of it replaces none that was lost
+ * @lost_nothing: the node's new log does not replace a lost one
  * @wait_ms: how long to wait for this node's address
  */
 struct ctl_up_options {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * keys.c - the keys of a group: made, read from the file that its configuration names, and
- * compared with those of a group that runs.
+ * keys.c - generates keys, loads a group's key file, and compares it with the keys in use.
  *
- * A file that cannot be used ends the command: a group with Keys never runs without them.
- * Whoever has read keys wipes them with raft_keyring_wipe().
+ * An unusable key file fails the command, so a group with Keys never runs without them. Callers
+ * must wipe loaded keys with raft_keyring_wipe().
  */
 #include "group.h"
 
@@ -42,11 +41,11 @@ static int ctl_genkey(int argc, char **argv)
 
 /**
  * ctl_keys_read() - read the keys that a configuration names
- * @conf: a good configuration; without Keys the only key is none
+ * @conf: a valid configuration; without Keys, the ring gets the single entry "none"
  * @node: id of this node
- * @ring: the keys (out), for raft_keyring_wipe(), whatever is returned
+ * @ring: the keys (out); the caller must wipe them, even after an error
  *
- * Return: CTL_OK, or CTL_USAGE, which has been said.
+ * Return: CTL_OK, or CTL_USAGE after printing an error.
  */
 int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyring *ring)
 {
@@ -68,10 +67,10 @@ int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyri
 }
 
 /**
- * ctl_keys_plain() - is no key the only one?
+ * ctl_keys_plain() - is "none" the ring's only entry?
  * @ring: the keys
  *
- * Return: true if so: then a module without keys will do.
+ * Return: true if so, in which case the module needs no encryption support.
  */
 bool ctl_keys_plain(const struct raft_keyring *ring)
 {
@@ -79,11 +78,11 @@ bool ctl_keys_plain(const struct raft_keyring *ring)
 }
 
 /**
- * ctl_keys_known() - does the module have keys?
+ * ctl_keys_known() - check that the module supports keys
  * @fd: the device
  * @group: name of the group
  *
- * Return: CTL_OK, or CTL_FAILED, which has been said.
+ * Return: CTL_OK, or CTL_FAILED after printing an error.
  */
 int ctl_keys_known(int fd, const char *group)
 {
@@ -108,7 +107,7 @@ bool ctl_keys_differ(const struct raft_ioc_status *st, const struct raft_keyring
 	       memcmp(st->keys, ring->id, ring->n * sizeof(ring->id[0]));
 }
 
-/* Is a key in force that is not in @ring? */
+/* Would switching to @ring remove one of the current keys? */
 static bool one_goes(const struct raft_ioc_status *st, const struct raft_keyring *ring)
 {
 	uint32_t i, k, n = st->n_keys ? st->n_keys : 1;
@@ -122,7 +121,7 @@ static bool one_goes(const struct raft_ioc_status *st, const struct raft_keyring
 	return false;
 }
 
-/* At rest a follower hears the leader only. */
+/* Does @p normally send to this node? An idle follower hears only from the leader. */
 static bool speaks_here(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
 {
 	if (p->flags & RAFT_PEER_SELF)
@@ -131,13 +130,13 @@ static bool speaks_here(const struct raft_ioc_status *st, const struct raft_ioc_
 }
 
 /**
- * ctl_keys_needed() - would a key go with which a member still speaks?
- * @snap: the group
- * @ring: its next keys
+ * ctl_keys_needed() - would the change remove a key that a member may still need?
+ * @snap: the group's status
+ * @ring: the new keys
  *
- * Who sends with the first of them has them, and hears this node after the change.
+ * A member that already sends with the first new key can still talk to this node afterwards.
  *
- * Return: true if so, which has been said.
+ * Return: true if so, after printing a warning.
  */
 bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring *ring)
 {

@@ -2,10 +2,12 @@
 /*
  * last_log.c - decides whether a log is the one that a stopped node may use.
  *
- * An older log has forgotten votes and entries.  The usual causes are a missing mount, and a copy
- * that was made while the node ran.  Every command that opens a log checks this, unless the
- * operator names the log with --log.  The note of the last start only says where to look: it
- * decides by itself only if the noted log cannot be read.
+ * An outdated log lacks votes and entries. The usual causes are a missing mount, and a copy that
+ * was made while the node ran. Every command that opens a log checks this, unless the operator
+ * names the log with --log.
+ *
+ * The "noted log" is the one that NAME.place records for the last start. The two logs are compared
+ * directly if possible. The note alone decides only if the noted log cannot be read.
  */
 #include "group.h"
 
@@ -26,7 +28,7 @@ enum finding {
 	LEAVING,	/* The node has left, but its current log is still there. */
 };
 
-/* Without Node, the id follows from the address, and two machines may have traded theirs. */
+/* Without Node, the id is derived from the address, and two machines may have swapped addresses. */
 static bool ran_as_other_node(const struct ctl_place *place, const struct raft_conf *conf,
 			      const char *log)
 {
@@ -80,7 +82,7 @@ static bool is_behind(const struct raft_disk_scan *log, const struct raft_disk_s
 	return log->tail.term < noted->tail.term || last_index(log) < last_index(noted);
 }
 
-/* Was @log last started before the noted start? */
+/* Was @log last started before the start that @place records? */
 static bool predates(const struct ctl_place *place, const struct raft_conf *conf, const char *log)
 {
 	return ctl_place_is_of(place, conf) &&
@@ -92,7 +94,7 @@ static bool is_early_copy(const struct ctl_place *place, const struct raft_conf 
 {
 	struct raft_disk_scan s;
 
-	/* The stamp saves a normal start from reading the log twice. */
+	/* A matching stamp identifies the original file, so a normal start skips this scan. */
 	if (!place->commit || !ctl_place_is_of(place, conf) || place->stamp == ctl_place_stamp(log))
 		return false;
 	return contents_read(conf, log, &s) && s.state.incarnation == place->incarnation &&

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * member.c - who the members are, and changes of them.
+ * member.c - raftctl member: lists and changes the members.
  *
- * Each verb makes a list of struct raft_ioc_change; the kernel does the rest.
+ * Each change becomes a list of struct raft_ioc_change, which the kernel carries out.
  */
 #include "group.h"
 
@@ -18,8 +18,8 @@
  * @timeout_ms: how long to wait, 0 for the propose timeout of the group
  * @json: list as JSON
  * @force: even if the change costs the quorum
- * @n: how many @changes
- * @changes: what is asked
+ * @n: number of @changes
+ * @changes: the requested changes
  */
 struct member_args {
 	const char *group;
@@ -45,7 +45,7 @@ static int id_parse(const char *text, size_t len, uint32_t *id)
 	return 0;
 }
 
-/* ID=ADDRESS:PORT, of which @len bytes count. */
+/* Parse the first @len bytes of @text as ID=ADDRESS:PORT. */
 static int place_parse(const char *text, size_t len, struct raft_ioc_member *m)
 {
 	const char *eq = memchr(text, '=', len);
@@ -111,13 +111,13 @@ static int item_parse(const char *text, struct raft_ioc_change *c)
 		     CTL_OK;
 }
 
-/* What getopt(3) must not see: "-3" is a member that goes, not an option. */
+/* Items must be hidden from getopt(3): "-3" removes member 3, and is not an option. */
 static bool is_item(const char *text)
 {
 	return (*text == '+' || *text == '-') && isdigit((unsigned char)text[1]);
 }
 
-/* Takes the items out of the command line. */
+/* Parse the +ID and -ID items, and remove them from @argv. */
 static int items_take(int *argc, char **argv, struct member_args *args)
 {
 	int i, kept = 0;
@@ -162,7 +162,7 @@ static int options_read(int argc, char **argv, struct member_args *args)
 	return CTL_OK;
 }
 
-/* An older module rejects the flag.  As a leader, it makes any change without being forced. */
+/* An older module rejects RAFT_MEMBERS_FORCE. As the leader, it allows any change without it. */
 static bool can_force(int fd)
 {
 	return raft_ioc_feature_bits(fd) & RAFT_FEATURE_LIVE_QUORUM;
@@ -273,10 +273,10 @@ static int list_run(int argc, char **argv, struct member_args *args)
 	return CTL_OK;
 }
 
-/* What a verb takes and what it asks for. */
+/* A subcommand of raftctl member. */
 struct verb {
 	const char *name;
-	uint32_t op;			/* 0: a function of its own */
+	uint32_t op;			/* RAFT_MEMBERS_*, or 0 to call @run */
 	bool address;
 	int (*run)(int argc, char **argv, struct member_args *args);
 };
@@ -299,7 +299,7 @@ static const struct verb verbs[] = {
 	"change or abort"
 #define N_VERBS	(sizeof(verbs) / sizeof(verbs[0]))
 
-/* One member: an id, an id and its address, or with abort nothing. */
+/* Run a verb that makes a single change. It takes ID, ID=ADDRESS:PORT or, for abort, nothing. */
 static int one_run(const struct verb *v, int argc, char **argv,
 		   struct member_args *args)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * override.c - gives the kernel new addresses of members, and the file in which it keeps them.
+ * override.c - passes overrides of member addresses to the kernel, with a file to store them in.
  */
 #include "group.h"
 
@@ -62,7 +62,7 @@ void ctl_overrides_load(int fd, const struct raft_conf *conf)
 	if (ctl_overrides_path(conf, path) || access(path, F_OK))
 		return;
 	err = raft_ioc_attach(fd, conf->name) ?: file_pass(fd, path, 0, &none);
-	/* An old module would not erase them when they end, so an upgrade could revive them. */
+	/* An old module never erases obsolete overrides, so an upgrade could revive them. */
 	if (err == -ENOTTY)
 		unlink(path);
 	else if (err)

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * place.c - where the log of a group of /etc/raft was when it was last started.
+ * place.c - NAME.place, the note of the log with which a group of /etc/raft last started.
  *
- * For the start at boot: a log that was there and is not there now is most likely on a
- * file system that is not mounted yet.  A new one in its place would begin the group anew,
- * if it happens to a majority.  An older log has forgotten votes and entries.  So a small file
- * notes each start and clean stop.  It is never needed: without it a log is made.
- * There are two copies.  The one in /var/lib/raft may be lost together with the log, and /etc may
- * be read-only.
+ * A log that is missing at boot is most likely on a file system that is not mounted yet. If a
+ * majority created new logs instead, they would begin a new history. An outdated log is unsafe too,
+ * because it lacks votes and entries. So a small file records each start and clean stop. The file
+ * is optional: without it, a missing log is created.
+ *
+ * There are two copies, because the one in /var/lib/raft may be lost together with the log, and
+ * /etc may be read-only.
  */
 #include "group.h"
 
@@ -23,7 +24,7 @@
 
 enum copy { IN_STATE, IN_CONF, COPIES };
 
-/* The folders are as systemd.exec(5) has them, or the default ones. */
+/* The directory variables of systemd.exec(5) override the default folders. */
 static int path_in(enum copy copy, const char *name, const char *end, char path[PATH_MAX])
 {
 	const char *dir = getenv(copy == IN_STATE ? "STATE_DIRECTORY" : "CONFIGURATION_DIRECTORY");
@@ -41,7 +42,7 @@ int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX])
 	return path_in(IN_STATE, name, suffix, path);
 }
 
-/* The first line is the path.  The other lines may be missing. */
+/* The first line of a .place file is the log's path. The other lines are optional. */
 static bool place_load(enum copy copy, const char *name, struct ctl_place *place)
 {
 	char path[PATH_MAX];
@@ -146,7 +147,7 @@ void ctl_place_write(const char *name, const struct raft_ioc_status *st, const c
 		ctl_place_store(name, &place);
 }
 
-/* Has the running node's log left @path?  This reads no data, because the disk may hang. */
+/* Was the running node's log moved or deleted? This reads no data, because the disk may hang. */
 static bool is_gone(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
@@ -215,7 +216,7 @@ bool ctl_is_same_file(const char *a, const char *b)
 
 /**
  * ctl_place_is_own_conf() - is a file the configuration that the unit of its group uses?
- * @name: of the group
+ * @name: name of the group
  * @file: path of the configuration
  *
  * Return: true if so.
@@ -232,7 +233,7 @@ bool ctl_place_is_of(const struct ctl_place *place, const struct raft_conf *conf
 	return place->group_id == conf->group_id && place->node == conf->node;
 }
 
-/* Is there a note of this node, which a start makes out of date?  An old note has only a path. */
+/* Does this node have a .place file, which a start must update? The old format has only a path. */
 bool ctl_place_is_noted(const struct raft_conf *conf)
 {
 	struct ctl_place place;
@@ -243,7 +244,7 @@ bool ctl_place_is_noted(const struct raft_conf *conf)
 }
 
 /**
- * ctl_place_is_in_use() - is a file the log of a group that runs?
+ * ctl_place_is_in_use() - is a file the log of a running group?
  * @st: status of the group
  * @log: path of the file
  *
@@ -262,7 +263,7 @@ bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log)
 	return found;
 }
 
-/* Is the noted log still there, with no node running on it? */
+/* Does the log in @place still exist, with no node running on it? */
 bool ctl_place_is_idle(const struct ctl_place *place)
 {
 	const struct raft_ioc_status st = { .group_id = place->group_id, .node_id = place->node };
@@ -272,12 +273,11 @@ bool ctl_place_is_idle(const struct ctl_place *place)
 }
 
 /**
- * ctl_place_now() - where is the log of a group that runs?
+ * ctl_place_now() - find the log of a running group
  * @st: status of the group
  * @log: its path (out)
  *
- * Return: false if that is not certain: it may have been started by other means than
- * its name, and then nothing was noted.
+ * Return: false if the path is uncertain. A group that was not started by name may have no note.
  */
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX])
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * set.c - changes settings of a running group, by the command line or from its file.
+ * set.c - changes a running group's settings, from the command line or from its file.
  *
- * The words of the command line become the text of a raft.conf(5) that is read
- * over what is in force, so that they are checked by the same code.
+ * The arguments are converted to raft.conf(5) text and parsed on top of the current settings, so
+ * that the same code validates both.
  */
 #include "group.h"
 
@@ -14,7 +14,7 @@
 
 #define RETENTION	(RAFT_SET_RETAIN_ENTRIES | RAFT_SET_RETAIN_BYTES)
 
-/* A setting, or what there is instead. */
+/* Check that @word is KEY=VALUE for a changeable setting. Otherwise list the valid keys. */
 static int word_check(const char *word)
 {
 	const char *key, *eq = strchr(word, '=');
@@ -53,9 +53,9 @@ static int words_read(int argc, char **argv, struct raft_conf *conf)
 		fprintf(out, "\n%s", argv[optind]);
 	}
 	fclose(out);
-	/* Which node this is, and who the members are, is not asked here. */
+	/* Skip the parser's check that this node has a [Peer] section. */
 	conf->node = 0;
-	/* A heartbeat that nobody asked for goes with the election timeout. */
+	/* Recompute a default heartbeat from the new election timeout. */
 	if (conf->settings.heartbeat_ms == conf->settings.election_timeout_ms / 10)
 		conf->settings.heartbeat_ms = 0;
 	conf->from_arguments = true;
@@ -99,7 +99,7 @@ static void retention_tell(int fd, const char *group)
 		ctl_warn("%s: warning: retention: %s", snap.st.name, ctl_retention_note(&snap));
 }
 
-/* @ring counts with RAFT_SET_KEYS only. */
+/* @ring is used only if @mask has RAFT_SET_KEYS. */
 static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 			uint32_t mask, const struct raft_keyring *ring)
 {
@@ -183,7 +183,7 @@ static int ctl_set(int argc, char **argv)
 	return code;
 }
 
-/* Whether a [Peer] of the file is a member, as the file says. */
+/* Does a [Peer] section match a current member's id, address and role? */
 static bool peer_is_member(const struct raft_conf_peer *peer,
 			   const struct ctl_snapshot *snap)
 {
@@ -211,7 +211,7 @@ static void peers_warn(const char *path, const struct raft_ioc_status *st)
 			 path);
 }
 
-/* What is in the file and cannot be changed while the group runs. */
+/* Check the parts of the file that cannot change while the group runs. */
 static int rest_compare(const char *path, const struct raft_conf *conf,
 			const struct ctl_snapshot *snap)
 {
@@ -241,7 +241,7 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
 	return CTL_OK;
 }
 
-/* Whether the keys may change, if they do: a member that is cut off is hard to see. */
+/* Refuse a key change that would cut off a member, because that failure is hard to notice. */
 static int keys_check(int fd, const struct ctl_snapshot *snap, const struct raft_keyring *ring,
 		      bool force)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * start.c - start a group all by options.
+ * start.c - raftctl start: starts a group from options, without a configuration file.
  *
- * The options become the text of a raft.conf(5), so that they are checked by the
- * same code and mean the same.
+ * The options are converted to raft.conf(5) text, so that they have the same validation and
+ * meaning.
  */
 #include "group.h"
 
@@ -15,7 +15,7 @@ enum {
 	OPT_NO_CREATE,
 	OPT_FRESH,
 	OPT_LOST_NOTHING,
-	OPT_KEY,		/* and behind: keys[opt - OPT_KEY] */
+	OPT_KEY,		/* OPT_KEY + i selects keys[i] */
 };
 
 static const char * const keys[] = {
@@ -52,7 +52,7 @@ static const struct option options[] = {
 	{ }
 };
 
-/* ID=ADDRESS:PORT[,learner|,witness] as a section of its own. */
+/* Convert ID=ADDRESS:PORT[,learner|,witness] to a [Peer] section. */
 static int peer_write(FILE *out, const char *arg)
 {
 	const char *addr = strchr(arg, '=');

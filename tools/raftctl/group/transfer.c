@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * transfer.c - have another node lead.
+ * transfer.c - transfers leadership to another node.
  */
 #include "group.h"
 
@@ -14,7 +14,7 @@
 #define HEIR_MS_MAX	1000
 #define HOLD_MS_MAX	60000	/* see RAFT_FIT_HOLD */
 
-/* The kernel gives up after one election timeout, which may be an hour. */
+/* Cap the wait: the kernel gives up only after an election timeout, which may be an hour. */
 static uint32_t patience_ms(const struct raft_ioc_status *st)
 {
 	if (st->election_timeout_ms > PATIENCE_MS_MAX / 2 - 500)
@@ -42,7 +42,7 @@ static int ctl_transfer(int argc, char **argv)
 			 ctl_ms_parse("--timeout", optarg, &timeout_ms))
 			return CTL_USAGE;
 	}
-	/* A word alone is an id if it is a number. */
+	/* A single argument is a node id if it starts with a digit, and otherwise a group. */
 	if (optind < argc && !group &&
 	    (optind + 1 < argc || !isdigit((unsigned char)*argv[optind])))
 		group = argv[optind++];
@@ -75,7 +75,7 @@ static bool has_heir(const struct ctl_snapshot *snap)
 	return false;
 }
 
-/* A leader that was just elected has not heard yet that the others could lead. */
+/* Retry briefly, because a new leader does not know yet which followers are up to date. */
 static int transfer_soon(int fd, uint32_t timeout_ms, struct raft_ioc_transfer *result)
 {
 	int ret, tries = HEIR_MS_MAX / HEIR_MS;
@@ -85,7 +85,7 @@ static int transfer_soon(int fd, uint32_t timeout_ms, struct raft_ioc_transfer *
 	return ret;
 }
 
-/* A leader keeps its lease while it holds a transfer, as it does for a service's --pre-down. */
+/* Is the leader delaying a transfer, as for a service's --pre-down? It then keeps its lease. */
 static bool is_held(const struct raft_ioc_status *st)
 {
 	return st->role == RAFT_ROLE_LEADER && st->transferring && st->lease_left_ns;
@@ -106,11 +106,11 @@ static bool held_transfer_succeeds(int fd)
 }
 
 /**
- * ctl_hand_over() - if this node leads, let the best of the others lead
+ * ctl_hand_over() - if this node is the leader, transfer leadership to the best follower
  * @group: name of the group, NULL for the only one
  *
- * Before it stops: the others need not find out by a timeout then.  Says so if
- * it does not work, and is silent where there is nothing to hand over.
+ * Called before a stop, so that the other nodes need not wait for an election timeout. Warns if the
+ * transfer fails, and is silent if there is nothing to transfer.
  */
 void ctl_hand_over(const char *group)
 {

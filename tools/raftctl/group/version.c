@@ -22,7 +22,7 @@ static bool first_line(FILE *in, int (*end)(FILE *), char line[CTL_VERSION_LEN])
 /* Get the version of the module that modprobe would load.  Returns false if there is none. */
 bool ctl_module_installed(char version[CTL_VERSION_LEN])
 {
-	/* In the root folder, because modinfo would prefer a file named "raft". */
+	/* Run in /, because modinfo would prefer a local file named "raft". */
 	static const char command[] =
 		"cd / && PATH=$PATH:/usr/sbin:/sbin modinfo -F version raft 2>/dev/null";
 
