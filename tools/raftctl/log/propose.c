@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * propose.c - propose commands: from the command line, or lines of stdin.
+ * propose.c - raftctl propose: proposes commands from the command line or from stdin.
  *
- * Nothing is ever proposed twice here.  The kernel retries by itself over
- * changes of the leader; what it calls unknown stays unknown, and is said so.
- * Who wants to repeat it gives a session and a number.
+ * raftctl never proposes a command twice. The kernel retries across leader changes, and an unknown
+ * outcome is reported as such. To retry safely, the user passes --session and --serial.
  */
 #include "log.h"
 
@@ -35,13 +34,13 @@ struct propose_args {
 };
 
 /*
- * What the jobs share.  Who waits for a line has only @input: others tell meanwhile
- * what became of theirs.  [lock]: all below it.
+ * State shared by the job threads. A thread that waits for stdin holds only @input, so the others
+ * can still report their outcomes. @lock protects all fields after it.
  */
 struct feeder {
 	const struct propose_args *args;
 	pthread_mutex_t input;
-	uint64_t line;		/* [input] number of the last line that was taken */
+	uint64_t line;		/* number of the last line read; protected by @input */
 	pthread_mutex_t lock;
 	uint64_t done;
 	uint64_t failed;
@@ -77,7 +76,7 @@ static const char *state_name(uint32_t state)
 	return state == RAFT_RESULT_LATE ? "late" : "none";
 }
 
-/* What is known of the result: the bytes as they are, or an object. */
+/* Print the state machine's result, as raw bytes or as a JSON object. */
 static int answer_print(const struct propose_args *args,
 			const struct raft_ioc_propose *r, const char *result)
 {
@@ -113,7 +112,7 @@ static int answer_print(const struct propose_args *args,
 	return CTL_TIMEOUT;
 }
 
-/* One command; the kernel says what is wrong with its length. */
+/* Propose one command. The kernel validates its length. */
 static int propose_one(const struct propose_args *args, const void *data,
 		       size_t len)
 {
@@ -183,7 +182,7 @@ static int propose_stdin(const struct propose_args *args)
 	return propose_one(args, buf, len);
 }
 
-/* What is unknown weighs more than what certainly failed.  Holds @f->lock. */
+/* Record an exit code. CTL_UNKNOWN overrides a definite failure. The caller holds @f->lock. */
 static void note(struct feeder *f, int code, bool stop)
 {
 	if (code && f->code != CTL_UNKNOWN)
@@ -191,7 +190,7 @@ static void note(struct feeder *f, int code, bool stop)
 	f->stop |= stop;
 }
 
-/* Return: whether there is nothing more to do, for this reason or another. */
+/* Record @code and @stop. Returns true if this job or any other has asked to stop. */
 static bool ended(struct feeder *f, int code, bool stop)
 {
 	bool ret;
@@ -203,7 +202,7 @@ static bool ended(struct feeder *f, int code, bool stop)
 	return ret;
 }
 
-/* The next line of stdin, or less than 0 when there is nothing more to do. */
+/* Read the next line of stdin. Returns its length, or -1 if the job should stop. */
 static ssize_t line_take(struct feeder *f, char **line, size_t *size,
 			 uint64_t *number)
 {
@@ -214,13 +213,13 @@ static ssize_t line_take(struct feeder *f, char **line, size_t *size,
 	if (!ended(f, CTL_OK, false)) {
 		errno = 0;
 		len = getline(line, size, stdin);
-		/* After an error it returns what it has of the line, which nobody meant. */
+		/* After an error, getline() may return a partial line. Do not propose it. */
 		if (ferror(stdin) || (len < 0 && errno)) {
 			ctl_warn("stdin: %s", strerror(errno));
 			code = CTL_FAILED;
 			len = -1;
 		}
-		/* It may have ended while this one waited. */
+		/* Another job may have asked to stop while this one was reading. */
 		if (ended(f, code, len < 0))
 			len = -1;
 		else
@@ -239,7 +238,7 @@ static void line_committed(struct feeder *f, uint64_t number,
 	result_print(f->args, r);
 	if (ctl_written())
 		return;
-	/* Nobody would hear of the next ones either. */
+	/* Stop, because later commits could not be reported either. */
 	if (!f->untold)
 		ctl_warn("line %llu is committed, but its index cannot be written",
 			 (unsigned long long)number);
@@ -271,11 +270,11 @@ static void line_done(struct feeder *f, uint64_t number, int ret,
 
 /**
  * struct job - lines that are proposed together
- * @text: of each, with room for more
- * @size: of that room
- * @number: of the line
- * @commands: for the kernel
- * @odd: the line behind them, which the kernel will refuse, alone
+ * @text: getline() buffer of each line
+ * @size: capacity of each buffer
+ * @number: line numbers
+ * @commands: the batch for the kernel
+ * @odd: an empty or oversized line follows the batch, and is submitted separately
  */
 struct job {
 	char *text[RAFT_BATCH_MAX + 1];
@@ -285,7 +284,7 @@ struct job {
 	bool odd;
 };
 
-/* As many as go together; one with a wrong length would spoil it for the others. */
+/* Read one batch. Stop at a line of invalid length, which would fail the whole batch. */
 static unsigned int lines_take(struct feeder *f, struct job *j)
 {
 	uint64_t bytes = 0;
@@ -299,7 +298,7 @@ static unsigned int lines_take(struct feeder *f, struct job *j)
 			break;
 		j->commands[n] = (struct raft_ioc_command) {
 			.data = (uintptr_t)j->text[n],
-			/* UINT32_MAX is too long as well. */
+			/* Clamp the length. The kernel still rejects it as too long. */
 			.len = len < UINT32_MAX ? len : UINT32_MAX,
 		};
 		j->odd = !len || len > RAFT_COMMAND_MAX;
@@ -372,7 +371,7 @@ static int propose_lines(const struct propose_args *args)
 	unsigned int i, n = 0;
 	int fd, code;
 
-	/* Once, or each job would say the same. */
+	/* Test the attachment first, or every job would print the same error. */
 	code = ctl_attach(args->group, O_RDWR, &fd);
 	if (code)
 		return code;
@@ -411,7 +410,7 @@ static int number_read(const char *option, uint64_t *value)
 	return ctl_u64_parse(option, optarg, 1, UINT64_MAX, value);
 }
 
-#define SHORT_OPTIONS	"+g:t:J:b:kqjh"	/* +: they end where the text begins */
+#define SHORT_OPTIONS	"+g:t:J:b:kqjh"	/* +: stop at the first non-option */
 
 static const struct option long_options[] = {
 	{ "group", required_argument, NULL, 'g' },
@@ -436,7 +435,7 @@ static int option_next(int argc, char **argv)
 	return ctl_getopt(argc, argv, SHORT_OPTIONS, long_options);
 }
 
-/* Until the first word that is none. */
+/* Parse options up to the first non-option argument. */
 static int options_read(int argc, char **argv, struct propose_args *args)
 {
 	uint64_t jobs, batch;
@@ -483,8 +482,8 @@ static int options_read(int argc, char **argv, struct propose_args *args)
 }
 
 /*
- * Whether all from word @at on are options that mean something to one command.
- * getopt(3) begins anew with @optind 0, and passes over the first word.
+ * Are all arguments from @at onwards options that apply to a single command? Setting optind to 0
+ * resets getopt(3), which then skips the first argument.
  */
 static bool only_options(int argc, char **argv, int at)
 {
@@ -501,8 +500,8 @@ static bool only_options(int argc, char **argv, int at)
 }
 
 /*
- * Where the text ends that begins with word @first.  Words in it that look like
- * options are its own: "rm -k file".  But options may stand behind all of it.
+ * Find the end of the command text that starts at argument @first. Option-like words inside the
+ * text belong to it, as in "rm -k file", but real options may follow it.
  */
 static int text_end(int argc, char **argv, int first)
 {
@@ -566,7 +565,7 @@ static int ctl_propose(int argc, char **argv)
 		return CTL_USAGE;
 	if (args.help)
 		return ctl_help(&ctl_propose_command);
-	/* An index is an acknowledgment: whoever reads it may rely on it. */
+	/* Flush each index at once, because the reader may rely on it as an acknowledgment. */
 	setvbuf(stdout, NULL, _IOLBF, BUFSIZ);
 	if (args.lines + args.all_stdin + !!n != 1)
 		return ctl_usage("propose: expected one of TEXT, - (or --lines) and --stdin");

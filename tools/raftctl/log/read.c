@@ -11,8 +11,8 @@
 #define POLL_US		50000
 
 /*
- * A member with a new log learns from the leader that it is a member.  A node that no leader calls
- * within an election timeout counts as a non-member.  Returns the rest of @timeout_ms, or 0.
+ * A member with a new log learns of its membership from the leader. A node that no leader contacts
+ * within an election timeout counts as a non-member. Returns the rest of @timeout_ms, or 0.
  */
 static uint32_t membership_wait(int fd, uint32_t timeout_ms)
 {

@@ -43,7 +43,7 @@ static int ctl_session(int argc, char **argv)
 	return CTL_OK;
 }
 
-/* One byte more than there may be, so that the kernel says that it is too long. */
+/* Read one byte beyond the limit, so that the kernel rejects an oversized result. */
 static int result_read(const char *path, char buf[RAFT_RESULT_MAX + 1],
 		       size_t *len)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - take a snapshot of a state machine, or copy the one there is.
+ * snapshot.c - raftctl snapshot: stores a state machine's snapshot, or copies the current one.
  */
 #include "log.h"
 
@@ -51,7 +51,7 @@ static int spool(int from)
 	return -1;
 }
 
-/* The kernel takes all of a regular file, and nothing else. */
+/* The kernel accepts only a whole regular file, so spool any other input. */
 static int stdin_open(void)
 {
 	struct stat st;
@@ -112,7 +112,7 @@ static int take(const struct snapshot_args *args)
 			 st.name);
 		return CTL_FAILED;
 	}
-	/* Nothing has no index of its own. */
+	/* With --empty, the index defaults to the applied index. */
 	if (!index)
 		index = st.applied;
 	if (!ret && args->file && index > st.snapshot && index <= st.applied)
@@ -240,7 +240,7 @@ static int ctl_snap(int argc, char **argv)
 		ctl_warn("snapshot: expected one of --file, --empty and --save; --empty discards the commands and any state");
 		return CTL_USAGE;
 	}
-	/* More may be applied here by now, and would be in no snapshot and no log. */
+	/* The applied index is no safe default: commands newer than the file would be lost. */
 	if (args.file && !args.index)
 		return ctl_usage("snapshot: --file needs --index N, the last in that state");
 	if (args.no_compact && args.keep)

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * tail.c - print the committed log, and what is appended to it.
+ * tail.c - raftctl tail: prints the committed log, and follows it.
  *
- * What others proposed is printed so that it cannot command a terminal, unless
- * raw bytes are asked for.
+ * Without --raw, commands are escaped so that they cannot control the terminal.
  */
 #include "log.h"
 
@@ -15,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Several records of any length fit. */
-#define BUFFER		(2u << 20)	/* the longest record, or many */
+/* Large enough for the longest record, or for many short ones. */
+#define BUFFER		(2u << 20)
 
 struct tail_args {
 	const char *group;
@@ -48,7 +47,7 @@ static void record_json(const struct raft_record *r, const void *data)
 	raft_json_end(&j);
 }
 
-/* It is not a command: what prints only commands says so elsewhere. */
+/* A snapshot is not a command, so formats that print only commands report it on stderr. */
 static bool snapshot_print(const struct raft_record *r,
 			   const struct tail_args *args)
 {
@@ -90,7 +89,7 @@ static bool record_print(const struct raft_record *r, const void *data,
 			printf("%" PRIu64 "\t%" PRIu64 "\t%u/%" PRIu64 "\t",
 			       (uint64_t)r->index, (uint64_t)r->term, r->origin,
 			       (uint64_t)r->serial);
-		/* echo(1) ends a command with a newline; one is enough. */
+		/* Avoid a blank line after a command that ends in a newline, as from echo(1). */
 		if (len && text[len - 1] == '\n')
 			len--;
 		raft_text_write(stdout, data, len);
@@ -100,8 +99,8 @@ static bool record_print(const struct raft_record *r, const void *data,
 }
 
 /*
- * Wait for a record as long as somebody reads what is printed: without a command to
- * print nothing else would tell that, say, grep(1) has found what it wanted.
+ * Wait for a record. Returns false if the reader of stdout has exited, as grep -q does. On an idle
+ * log, there would be no failing write to reveal that.
  */
 static bool is_read(int fd)
 {
@@ -115,7 +114,7 @@ static bool is_read(int fd)
 	return !(p[1].revents & POLLERR);
 }
 
-/* Read records until the end of the log if @fd does not wait, or @fn has enough. */
+/* Pass records to @fn until it returns false or, if @fd is non-blocking, the log ends. */
 static int log_walk(int fd, ctl_record_fn fn, void *arg)
 {
 	bool waits = !(fcntl(fd, F_GETFL) & O_NONBLOCK);
@@ -155,8 +154,8 @@ static int log_walk(int fd, ctl_record_fn fn, void *arg)
 struct counter {
 	uint64_t limit;		/* last index that counts */
 	uint64_t n;
-	uint64_t want;		/* commands */
-	uint64_t *ring;		/* of the last @want indexes */
+	uint64_t want;		/* number of commands wanted */
+	uint64_t *ring;		/* indexes of the last @want commands */
 };
 
 static bool record_count(const struct raft_record *r, const void *data,
@@ -174,8 +173,8 @@ static bool record_count(const struct raft_record *r, const void *data,
 }
 
 /*
- * The index of the last-but-(want - 1) command.  Not every index is a command,
- * so look at the last few, then at twice as many, until there are enough.
+ * Find the index at which the last @want commands begin. Not every entry is a command, so scan the
+ * end of the log, and double the range until it has enough commands.
  */
 static int last_find(int fd, uint64_t want, uint64_t *from)
 {
@@ -214,7 +213,7 @@ static int tail_run(struct tail_args *args)
 	int fd, code, ret = 0;
 	uint64_t from = args->from;
 
-	/* It does not wait while the last commands are looked for. */
+	/* Start non-blocking, so that last_find() stops at the end of the log. */
 	code = ctl_attach(args->group, O_RDONLY | O_NONBLOCK, &fd);
 	if (code)
 		return code;
