@@ -56,7 +56,7 @@ bool setup_same_host(const struct raft_ioc_member *a, const struct raft_ioc_memb
 	return a->family == b->family && !memcmp(a->addr, b->addr, sizeof(a->addr));
 }
 
-/* Find the interface that has the address @m.  A test with bind(2) fails with ip_nonlocal_bind. */
+/* Find the interface that has the address @m. With ip_nonlocal_bind, bind(2) would accept any. */
 static bool interface_find(const struct raft_ioc_member *m, char name[IF_NAMESIZE])
 {
 	struct raft_ioc_member own;

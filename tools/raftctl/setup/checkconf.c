@@ -18,9 +18,9 @@
 
 struct check {
 	struct raft_conf conf;
-	uint32_t stated_node;		/* by Node or --node, or 0 */
+	uint32_t stated_node;		/* the id from Node or --node, or 0 */
 	bool installed;			/* the file was named as a group of /etc/raft */
-	bool as_if;			/* --node */
+	bool as_if;			/* --node was given */
 	bool strict;
 	const char *skipped;		/* why this machine is not checked, or NULL */
 	char keys[RAFT_KEYS_WORDS];
@@ -30,7 +30,10 @@ struct check {
 	char log[PATH_MAX];
 };
 
-/* Has this machine neither the node's address nor another member's, which suggests a wrong Node? */
+/*
+ * Might the node's address still be added? Not if this machine has another member's address, which
+ * suggests that Node is wrong.
+ */
 static bool address_may_come(const struct check *c)
 {
 	return !c->strict && ctl_own_address_missing(&c->conf) &&
@@ -69,7 +72,7 @@ static int node_check(struct check *c)
 	return !c->skipped && raft_conf_node(&c->conf, stderr) ? CTL_USAGE : CTL_OK;
 }
 
-/* Is the key file not deployed yet, another node's, or only root's? */
+/* Should an unreadable key file only warn? It may be undeployed, another node's, or root-only. */
 static bool keys_out_of_reach(const struct check *c)
 {
 	char path[PATH_MAX];
@@ -116,7 +119,7 @@ static int group_compare(const char *name, void *arg)
 	if (snap.st.group_id != c->conf.group_id)
 		return CTL_OK;
 	c->running = true;
-	/* Elsewhere than in /etc/raft, the file may be a draft for the running group. */
+	/* A file outside /etc/raft may be a draft for the running group. */
 	if (!c->installed || !strcmp(name, c->conf.name))
 		return CTL_OK;
 	ctl_warn("%s: the running group %s has the same Id: choose another", c->conf.name, name);
@@ -157,7 +160,10 @@ static int port_check(const struct check *c)
 	return CTL_FAILED;
 }
 
-/* --strict takes the verdict of raftctl up.  The unit also refuses to replace a missing log. */
+/*
+ * With --strict, fail where raftctl up would. The unit is stricter, because it also refuses to
+ * replace a missing log, so warn about that.
+ */
 static int last_start_check(const struct check *c)
 {
 	const struct ctl_up_options up = { .named = c->installed, .by_address = !c->stated_node };
@@ -173,7 +179,7 @@ static int last_start_check(const struct check *c)
 	return CTL_OK;
 }
 
-/* This holds on every machine, whether or not the folder exists yet. */
+/* Reject a Log that names a folder. This check needs only the path, so it runs on any machine. */
 static int log_path_check(const struct raft_conf *conf)
 {
 	const char *slash = strrchr(conf->log, '/');

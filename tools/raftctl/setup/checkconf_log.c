@@ -21,10 +21,10 @@ struct log_check {
 	bool strict;
 	struct raft_logfile file;
 	struct raft_disk_scan scan;
-	bool absent;		/* its folder or device is missing */
+	bool absent;		/* the log's folder or device is missing */
 	struct raft_membership members;
 	bool is_device;
-	bool has_members;	/* in an entry or a snapshot, so that [Peer] no longer counts */
+	bool has_members;	/* an entry or snapshot lists members, overriding [Peer] */
 };
 
 static int refuse(const struct log_check *c, enum raft_ioc_op op, int error, const char *path)
@@ -158,7 +158,10 @@ static int snapshots_check(struct log_check *c)
 	return CTL_OK;
 }
 
-/* See raft_disk_state.initial, and boot_initial() in the module. */
+/*
+ * Check that [Peer] still lists the log's initial members. See raft_disk_state.initial, and
+ * boot_initial() in the module.
+ */
 static int peers_check(const struct log_check *c)
 {
 	const struct raft_conf_peer *p;
@@ -177,7 +180,7 @@ static int peers_check(const struct log_check *c)
 	return refuse(c, RAFT_OP_START, -EXDEV, c->path);
 }
 
-/* Only a warning, because the two addresses also differ behind NAT. */
+/* Warn if the log has another address for this node. That is legitimate behind NAT. */
 static void address_warn(const struct log_check *c)
 {
 	const struct raft_member *self = raft_member_of(&c->members, c->conf->node);

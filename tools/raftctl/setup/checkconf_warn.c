@@ -84,7 +84,7 @@ static char *attribute(const char *dir, const char *name, char line[LINE_LEN])
 /* Real-time priorities; 0 is that of an ordinary thread. */
 struct priorities {
 	int program;	/* the highest in user space */
-	int pid;	/* of that thread */
+	int pid;	/* the thread with that priority */
 	int irq;	/* the lowest of the interrupt threads */
 	int softirq;	/* the lowest of the ksoftirqd threads */
 };
@@ -95,7 +95,7 @@ static void thread_note(struct priorities *p, char *stat)
 	unsigned long fields[STAT_RT_PRIORITY + 1];
 	int i, priority;
 
-	/* raftctl lead and raft-etcd cannot keep busy without the network. */
+	/* Skip raftctl lead and raft-etcd: without network input, they cannot hog a CPU. */
 	if (!name || !rest || !strncmp(++name, "raft", 4))
 		return;
 	rest += strlen(") S");
@@ -139,7 +139,7 @@ void ctl_warn_of_kernel(const struct raft_conf *conf, bool plaintext)
 		warning(conf,
 			"real-time process %d can starve ksoftirqd, and depose the leader: raise ksoftirqd above priority %d, or separate their CPUs",
 			p.pid, p.program);
-	/* Other kernels also have some interrupt threads, but not for disks and network cards. */
+	/* Only PREEMPT_RT and threadirqs move disk and network interrupts into threads. */
 	if (p.program && p.irq <= p.program &&
 	    (strstr(kernel.version, "PREEMPT_RT") ||
 	     strstr(attribute("/proc", "cmdline", line), "threadirqs")))

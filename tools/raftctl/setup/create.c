@@ -259,7 +259,7 @@ static void instructions_print(const struct creation *c, bool enabled)
 		ctl_warn("%s: other machines cannot reach %s", name, address);
 	printf("Created group %s as node %u at %s.\n", name, c->self.id, address);
 	setup_unit_finish(name, enabled);
-	/* The token has the port.  Brackets would be a pattern to the shell. */
+	/* Omit the port, which is in the token, and the brackets, which the shell would glob. */
 	*strrchr(address, c->self.family == AF_INET ? ':' : ']') = '\0';
 	printf("To add a machine, open UDP port %u and run this command there:\n", c->self.port);
 	printf("    raftctl join %s%s %s\n", *name == '-' ? "-- " : "", name,

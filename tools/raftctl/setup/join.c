@@ -20,7 +20,10 @@ static bool is_missing(const char *path)
 	return false;
 }
 
-/* The next boot follows the file, so an override would leave the node with two logs or two ids. */
+/*
+ * Reject a --node or --log that contradicts the file. The next boot uses the file, so the node
+ * would end up with two ids or two logs.
+ */
 static int overrides_check(const struct join *j)
 {
 	const char *given = j->args.up.log;

@@ -31,15 +31,15 @@ struct join_args {
 	struct ctl_up_options up;
 };
 
-/* The group, as a member describes it.  A released version sends no description, so @n is 0. */
+/* The group, as a member describes it. An older version sends no description, so @n is 0. */
 struct join_group {
 	uint32_t sender;
 	uint32_t leader;
 	uint32_t highest_id;
 	struct leader_log log;
 	struct raft_ioc_start settings;
-	struct raft_ioc_member seen_as;	/* The source of the query, if the member has told it. */
-	char name[RAFT_NAME_LEN];	/* The sender's name for it, if it has told one. */
+	struct raft_ioc_member seen_as;	/* Our address as the member saw it, if reported. */
+	char name[RAFT_NAME_LEN];	/* The sender's name for the group, if reported. */
 	unsigned int n;
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 };
@@ -50,7 +50,7 @@ struct join_group {
  * @has_entries: the node has stored entries, so it is or was a member
  * @consult: what to ask the group before the start
  * @start: how to start the node
- * @undo: how to take that back after a failure
+ * @undo: how to undo the start after a failure
  */
 struct join_plan {
 	bool managed;
@@ -73,9 +73,9 @@ struct join_plan {
  * @source: the address to send from; all zeros to leave that to the route
  * @group: the last description of the group
  * @started_ns: when the command began to contact the group
- * @plan: for the state of this machine, once the token has been read
+ * @plan: the plan for this machine's state; set after the token has been read
  * @hand_written: @text is an operator's own file for this one node
- * @has_token: @token is from a token
+ * @has_token: the user supplied a token, so @token was not derived from @conf
  * @id_taken: the last request failed because another machine has this node's id
  * @stalled: the wait has failed for lack of progress, so the group may still list this node
  */
@@ -141,9 +141,9 @@ int join_wait_leader(const struct join *j);
  * @storage: its log and snapshots
  * @place: the note of its last start before this run, if any
  * @new_keys: path of the key file if this run has created it, or empty
- * @new_notes: the same for the two copies of the note of a start
+ * @new_notes: paths of the two .place files if this run creates them, or empty
  * @enabled: its unit is enabled
- * @was_enabled: ... and was so before this run
+ * @was_enabled: its unit was already enabled before this run
  * @reclaimed: the group already had this member, which has lost its disk
  */
 struct join_node {

@@ -98,7 +98,7 @@ static void leader_query(struct join *j, struct join_reply *reply)
 		return;
 	}
 	join_send_query(j, leader, &second);
-	/* A leader that is older or has Join = off still adds the nodes that the host lets in. */
+	/* If the leader is an older version or has Join = off, join through the host instead. */
 	if (second.group.sender && !second.group.n && !j->args.replace)
 		return;
 	j->via = *leader;

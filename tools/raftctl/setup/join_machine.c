@@ -11,7 +11,7 @@
 
 #include <unistd.h>
 
-/* The machine before this command.  An empty node has never stored an entry. */
+/* The machine's state before the join. An empty node has never stored an entry. */
 enum join_state {
 	NO_NODE,
 	NO_LOG, STOPPED_EMPTY, STOPPED, RUNNING_EMPTY, RUNNING,
@@ -91,7 +91,7 @@ static int address_check(const struct join *j, const struct join_node *n)
 	const char *name = n->conf.name;
 	char address[RAFT_ADDR_STRLEN];
 
-	/* A copy never hears the leader, but a member behind NAT does. */
+	/* A clone of a node never hears from the leader, but a member behind NAT does. */
 	if (!listed || is_here(listed, n) || join_hears_leader(name))
 		return has_other_address(j, n) ?
 		       ctl_usage("%s:%u: Listen differs from --address: omit the option", j->path,
@@ -141,7 +141,7 @@ static int group_consult(struct join *j, const struct join_node *n)
 {
 	if (j->plan->consult == ASK_FOR_ID)
 		return join_discover(j);
-	/* For the size of the leader's log. */
+	/* With retention, the size check needs the size of the leader's log. */
 	if (j->plan->start == START_ANY_LOG && log_retains(&n->conf.settings))
 		join_probe(j);
 	/* Without keys, the start will fail and name the missing file. */
@@ -164,7 +164,7 @@ static bool is_outdated(const struct join *j, const struct join_node *n)
 	       (holder && holder->id != j->args.replace);
 }
 
-/* Remember the notes of the last start, because this command's start will write new ones. */
+/* Save the state of the .place files for a rollback, because the start will overwrite them. */
 static void notes_remember(struct join_node *n)
 {
 	ctl_place_read_own(&n->conf, &n->place);
@@ -229,7 +229,7 @@ static void start_undo(const struct join *j, const struct join_node *n)
 		if (join_node_discard(n) && unadmitted && *n->place.log)
 			ctl_place_store(n->conf.name, &n->place);
 	}
-	/* A new log that has to stay keeps its note. */
+	/* Remove the new .place files, unless they describe a new log that has to stay. */
 	if (j->plan->undo == UNDO_STOP ||
 	    (j->plan->undo == UNDO_DISCARD &&
 	     !ctl_identity_at(log, n->conf.group_id, n->conf.node)))
@@ -277,7 +277,7 @@ static int node_join(struct join *j, struct join_node *n)
 		ctl_warn("%s: another machine has become node %u", n->conf.name, n->conf.node);
 		return start_over(j, n);
 	}
-	/* After a timeout, a node that is on its way into the group keeps running. */
+	/* After a timeout, a node that may still be joining keeps running. */
 	if (code == CTL_FAILED || (code && plan->has_entries && !join_hears_leader(n->conf.name)))
 		start_undo(j, n);
 	if (!code && !plan->managed && j->args.up.named && !j->args.node)

@@ -2,8 +2,9 @@
 /*
  * join_message.c - the JOIN messages that raftctl sends before its node exists.
  *
- * The kernel can speak only for a node that has an id and a log.  Both depend on the group, so
- * raftctl asks over a UDP socket of its own.  See kmod/request/join.c for the other side.
+ * The kernel can send messages only for a node that has an id and a log. Choosing those needs
+ * information from the group, so raftctl queries it over its own UDP socket. The receiving side is
+ * kmod/request/join.c.
  */
 #include "join.h"
 
@@ -16,7 +17,7 @@
 #include "format/join_info.h"
 #include "format/seal.h"
 
-/* The sender of these messages.  join never assigns this id. */
+/* The sender id of these messages. raftctl join never assigns it to a node. */
 #define ANONYMOUS	UINT32_MAX
 #define REPLY_MS	1000
 
@@ -153,7 +154,7 @@ static int reply_await(int fd, const struct setup_token *token, const struct raf
 	return -ETIMEDOUT;
 }
 
-/* Firewalls are open for the node's port.  If a group has it already, any port must do. */
+/* Prefer the node's port, which firewalls allow. If it is in use, fall back to any port. */
 static int source_bind(int fd, const struct join *j, int family)
 {
 	struct raft_ioc_member local = { .family = family };
@@ -209,7 +210,7 @@ void join_send_query(const struct join *j, const struct raft_ioc_member *to,
 	exchange(j, to, &m, &change, reply);
 	if (reply->error == -EAGAIN && reply->group.sender)
 		reply->error = 0;
-	/* The interface index of a link-local address is that of another machine. */
+	/* A link-local address comes with the sender's interface index. Substitute our own. */
 	for (i = 0; i < reply->group.n; i++)
 		if (reply->group.members[i].scope_id)
 			reply->group.members[i].scope_id = to->scope_id;

@@ -45,7 +45,7 @@ int join_address_choose(const struct join *j, struct raft_ioc_member *self)
 	return CTL_FAILED;
 }
 
-/* A member has this machine's address, so this is that member without its disk. */
+/* A member already has this machine's address. Assume that it lost its disk, and reuse its id. */
 static int id_reclaim(struct join *j, const struct raft_ioc_member *old, uint32_t *id)
 {
 	const struct join_args *args = &j->args;
@@ -188,7 +188,7 @@ static void node_undo(const struct join *j, const struct join_node *n)
 	if (!join_node_discard(n))
 		return;
 	join_node_enable_undo(n);
-	/* The start has replaced the note of raftctl leave. */
+	/* Restore the .place file of raftctl leave, which the start has overwritten. */
 	if (n->place.left)
 		ctl_place_store(n->conf.name, &n->place);
 	if (j->text && !strcmp(j->path, n->path))
@@ -199,7 +199,7 @@ static void node_undo(const struct join *j, const struct join_node *n)
 		unlink(n->new_keys);
 }
 
-/* Report how the wait has ended, for a node that stays. */
+/* Report the result of the join, for a node that is not being rolled back. */
 int join_node_report(const struct join *j, const struct join_node *n, int code)
 {
 	const char *name = n->conf.name;
@@ -254,7 +254,7 @@ static int node_make_way(struct join *j, const struct join_node *n, const struct
 	return join_replace(j, &n->self);
 }
 
-/* The quorum may depend on such a node, so its log must stay even after a failure. */
+/* Might the node be a voter? Then the quorum may need its log, so a failed join must keep it. */
 static bool node_may_vote(const struct join *j, const struct join_node *n)
 {
 	const struct raft_ioc_member *listed = join_member(&j->group, n->self.id);
@@ -275,7 +275,7 @@ static int node_withdraw(struct join *j, const struct join_node *n)
 	if (!j->stalled || n->reclaimed || !listed || listed->id != n->self.id)
 		return CTL_FAILED;
 	join_node_stop(n);
-	/* The leader refuses other changes until it has given up a future voter by itself. */
+	/* The leader refuses other changes until the new voter's catch-up times out. */
 	if (!j->args.timeout_ms) {
 		j->started_ns = raft_clock_ns();
 		j->args.timeout_ms = join_stall_ms(j->group.settings.election_timeout_ms);
@@ -308,7 +308,9 @@ static int node_add(struct join *j, struct join_node *n, const char *text)
 	return code;
 }
 
-/* Names are local, so the leader may have an alias, and the host on the command line the name. */
+/*
+ * Group names are local to each node, so the named host may use ours even if the leader does not.
+ */
 static bool host_has_name(const struct join *j)
 {
 	struct join_reply reply = { };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * join_shared.c - repeats a join on a machine that has a node, but the members' shared file.
+ * join_shared.c - repeats a join after the members' shared file has replaced the node's own.
  *
- * The first join wrote the node's id and address into that file, and configuration management has
- * put the original back.  The node's log proves its id.  Once the configuration describes the node
- * again, the join continues as any repeated one does, with the same checks.
+ * The first join wrote the node's id and address into the configuration, and configuration
+ * management has since restored the original. The node id is recovered from the log. Once the file
+ * describes the node again, this continues like any repeated join, with the same checks.
  */
 #include "join.h"
 
@@ -33,7 +33,7 @@ static bool node_find(const struct join *j, struct raft_ioc_member *self, char l
 		return snap.st.group_id == conf->group_id && log_path(j, self->id, log) &&
 		       ctl_place_is_in_use(&snap.st, log);
 	}
-	/* The path may contain the id, and a killed join has left no note. */
+	/* The log's path may contain the node id. A killed join leaves no .place file with it. */
 	if (!log_path(j, ctl_place_read_own(conf, &place) ? place.node : conf->node, log))
 		return false;
 	self->id = ctl_identity_node(log);
@@ -54,7 +54,7 @@ static int listed_join(struct join *j, const struct raft_conf_peer *peer, const 
 	return join_existing_node(j);
 }
 
-/* A stopped node keeps its address in the member list, unless that is another machine's. */
+/* Reuse a stopped node's address from the member list, unless this machine lacks that address. */
 static int address_find(struct join *j, struct raft_ioc_member *self)
 {
 	const struct raft_ioc_member *listed;

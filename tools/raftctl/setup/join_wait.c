@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * join_wait.c - have the kernel ask to add a running node, and show the progress.
+ * join_wait.c - asks the group, through the kernel, to add a running node, and shows progress.
  */
 #include "join.h"
 
@@ -73,7 +73,7 @@ static void delay_explain(int fd, const struct join *j, const struct raft_ioc_jo
 		 raft_keys_words(st.keys, st.n_keys, ", ", words));
 }
 
-/* Was EEXIST about another machine's id, rather than about this node's role? */
+/* If this node is blank, EEXIST means that its id is taken, not that it has another role. */
 static bool is_blank(int fd)
 {
 	struct raft_ioc_status st;
@@ -91,7 +91,7 @@ static uint32_t time_left(const struct join *j)
 	return spent < j->args.timeout_ms ? j->args.timeout_ms - spent : 1;
 }
 
-/* Another node's catch-up may rightly take long.  Any other long change cannot commit. */
+/* Is another node catching up? That may take long, whereas any other slow change is stuck. */
 static bool is_other_joining(const struct join *j)
 {
 	struct join_reply reply;
@@ -113,7 +113,7 @@ static bool has_advanced(int fd, const struct join *j, const struct raft_ioc_joi
 	if (raft_ioc_status(fd, last, NULL) || (result->error == EBUSY && is_other_joining(j)) ||
 	    (j->args.timeout_ms && (!result->node || result->error)))
 		return true;
-	/* A complete snapshot is being verified. */
+	/* Verifying a fully received snapshot also counts as progress. */
 	return last->last != before.last || last->coming_bytes != before.coming_bytes ||
 	       (last->coming_total && last->coming_bytes == last->coming_total);
 }
@@ -164,7 +164,7 @@ static void leader_follow(struct join *j)
 	j->group = group;
 }
 
-/* Returns CTL_OK if there is a new leader to ask. */
+/* Handle a stalled join. Returns CTL_OK if there is a new leader to ask. */
 static int stall_judge(int fd, struct join *j, const struct raft_ioc_join *result)
 {
 	uint32_t asked = j->group.sender;
@@ -228,7 +228,9 @@ static int membership_await(int fd, struct join *j, bool may_change_id)
 			left = time_left(j);
 		}
 		idle_ms = has_advanced(fd, j, &result, &st) ? 0 : idle_ms + ms;
-		/* The leader would send a snapshot that does not fit again and again. */
+		/*
+		 * Give up at once if the snapshot does not fit: the leader would keep resending it.
+		 */
 		if (idle_ms >= join_stall_ms(st.election_timeout_ms) ||
 		    st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE) {
 			code = stall_judge(fd, j, &result);
@@ -260,7 +262,7 @@ bool join_hears_leader(const char *name)
 	return leader && ctl_heard(&snap, leader);
 }
 
-/* join_wait() judges by the node's own log, which lists the node even if it is cut off. */
+/* Wait for the leader. join_wait() checks only the local log, so it passes a partitioned member. */
 int join_wait_leader(const struct join *j)
 {
 	uint64_t since = raft_clock_ns();

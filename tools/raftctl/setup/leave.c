@@ -2,14 +2,14 @@
 /*
  * leave.c - raftctl leave: takes this machine out of a group, and deletes nothing.
  *
- * The order of the steps is their safety:
+ * Safety depends on the order of the steps:
  *
  * 1. Stop the services.  After the removal, the next leader would start its own beside them.
  * 2. Remove the node.  Until that commits, the group may need the node for its quorum.
- * 3. Note that the node has left, because a stopped node may be unable to prove its removal.
+ * 3. Record that the node has left, because a stopped node may be unable to prove its removal.
  * 4. Stop the node, disable its units, and move its files.
  *
- * A refusal before step 3 restarts the services.  After any other end, a repetition continues.
+ * A refusal before step 3 restarts the services.  After any other failure, a rerun resumes.
  */
 #include "leave.h"
 
@@ -125,7 +125,7 @@ static int node_abandon(struct leave *l)
 
 static int node_remove(struct leave *l)
 {
-	/* A running node may have been added again since the note was written. */
+	/* A running node may have been added again since NAME.place recorded that it left. */
 	if (l->place.left && !(l->snap.st.state & RAFT_STATUS_MEMBER))
 		return leave_services_stop(l);
 	return leave_group_check(l) ?: leave_services_stop(l) ?: leave_group_remove(l);

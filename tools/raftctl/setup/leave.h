@@ -12,15 +12,15 @@
 /**
  * struct leave - one run of raftctl leave
  * @name: name of the group
- * @force: ask the group for nothing
+ * @force: act locally, without asking the group for the removal
  * @path: the configuration, which an interrupted command may have left under another name
  * @conf: its contents.  The node id is 0 if no node of a shared file is this machine
  * @storage: the log and the snapshots that @conf names
  * @place: the note of this node's last start.  @place.left is set once the node may be discarded
  * @fd: the device, attached, or -1 if the node is stopped
- * @snap: the running node at the last look
+ * @snap: the latest status of the running node
  * @members: the members, as this node knows them
- * @n_members: how many
+ * @n_members: number of @members
  * @removed: the node's removal is known to have committed
  * @lacks_keys: the key file is unusable, which has been reported
  * @keeper_lock: keeps raftctl lead from starting, or -1

@@ -2,9 +2,9 @@
 /*
  * leave_files.c - moves each file of a leaving node into a private folder beside it.
  *
- * The configuration goes first, to NAME.leaving.  So the node never starts without its log, and a
- * repeated command finds the other files.  NAME.leaving goes last.  The folders are named after the
- * time in the note, so that a repeated command uses the same ones.
+ * The configuration is moved first, to NAME.leaving. So the node never starts without its log, and
+ * a rerun can find the other files. NAME.leaving is moved last. The folders are named after the
+ * time in NAME.place, so that a rerun uses the same folders.
  */
 #include "leave.h"
 
@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A path that is too long for the kernel then fails there, instead of being truncated. */
+/* Larger than PATH_MAX, so that an overlong path fails in the kernel instead of being truncated. */
 #define ASIDE_MAX	(2 * PATH_MAX)
 
 static bool exists(const char *path)
@@ -40,13 +40,13 @@ static char *aside_path(const struct leave *l, const char *path, char aside[ASID
 	return aside;
 }
 
-/* Note durably that the node has left. */
+/* Record durably in NAME.place that the node has left. */
 int leave_files_note(struct leave *l)
 {
 	char conf[PATH_MAX], aside[ASIDE_MAX];
 	struct ctl_place last;
 
-	/* A stop adds the commit index to the note. */
+	/* Reread NAME.place, because a stop adds the commit index to it. */
 	if (ctl_place_read_own(&l->conf, &last) && ctl_place_is_of(&last, &l->conf))
 		l->place = last;
 	l->place.left = l->place.left ?: max_t(u64, time(NULL), 1);
@@ -98,7 +98,7 @@ static int data_move(const struct leave *l, const char *path)
 
 	if (!stat(path, &st) && !S_ISREG(st.st_mode))
 		return CTL_OK;
-	/* A link goes after its target, so that a repeated command can still follow it. */
+	/* Move a symlink after its target, so that a rerun can still follow it. */
 	if (!lstat(path, &st) && S_ISLNK(st.st_mode) && realpath(path, target) &&
 	    file_move(l, target))
 		return CTL_FAILED;
@@ -134,7 +134,7 @@ static int storage_move(const struct leave *l, const struct raft_conf *conf, con
 	return data_move(l, log);
 }
 
-/* With up --log, or after a change of Log, the node last ran with another log than the file's. */
+/* After up --log or a change of Log, the last log in use is not the configured one. Move it too. */
 static int noted_log_move(const struct leave *l)
 {
 	if (ctl_is_same_file(l->place.log, l->storage.path[0]) ||

@@ -176,7 +176,7 @@ int leave_group_check(struct leave *l)
 	if (can_ask(&l->snap.st) &&
 	    ctl_stop_check(l->fd, &l->snap, "remove the dead ones with raftctl member remove"))
 		return CTL_FAILED;
-	/* The guard also passes a node that has lost its leader meanwhile. */
+	/* ctl_stop_check() also succeeds if the node has lost its leader meanwhile. */
 	return can_ask(&l->snap.st) ? CTL_OK : cannot_ask_explain(l);
 }
 
@@ -192,7 +192,10 @@ static bool may_still_commit(const struct leave *l, uint32_t outcome, int error)
 
 	if (outcome == RAFT_OUTCOME_UNKNOWN || st->state & RAFT_STATUS_REMOVED)
 		return true;
-	/* This node has an earlier request.  Unless another change shows, it may be a removal. */
+	/*
+	 * An earlier request is pending here. Unless it is visibly another change, it may be a
+	 * removal.
+	 */
 	return error == -EBUSY && !outcome && !st->catching_up && st->config_index <= st->commit &&
 	       count_with_self(l, RAFT_MEMBER_PROMOTE) == l->n_members;
 }

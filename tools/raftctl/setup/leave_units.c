@@ -49,7 +49,7 @@ static bool unit_look(const char *unit, struct unit_state *state)
 	return true;
 }
 
-/* This file tells a repeated command that a killed one has stopped @unit. */
+/* This marker tells a rerun that an interrupted leave has stopped @unit. */
 static const char *marker_path(const char *unit, char path[PATH_MAX])
 {
 	snprintf(path, PATH_MAX, LEAD_RUN_DIR "/%s.stopped", unit);

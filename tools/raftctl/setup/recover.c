@@ -18,10 +18,10 @@
  * struct recovery - the command line, and the node that it names
  * @log: --log, or NULL
  * @to: --to, or NULL
- * @id: of the new group, or 0
- * @listens: a node that still calls this one stands in the way
- * @asks: a leader of the old group stands in the way
- * @opt: the options that create has too
+ * @id: id of the new group, or 0
+ * @listens: refuse if an old node still sends to this one
+ * @asks: query the old members, and refuse if they have a leader
+ * @opt: the options shared with raftctl create
  * @conf: the old configuration
  * @self: this node's id and address
  * @old: the paths of the old files
@@ -72,7 +72,7 @@ static void warning_print(const struct recovery *r)
 			 r->conf.name, r->conf.node);
 }
 
-/* On the terminal, not on stdin, which may be a script's. */
+/* Ask on the terminal, because stdin may belong to a script. */
 static bool consent_ask(const char *name)
 {
 	char line[RAFT_NAME_LEN + 2] = "";
@@ -95,14 +95,14 @@ static bool consent_ask(const char *name)
 	return false;
 }
 
-/* A node that still calls this one may have a quorum, or a longer log. */
+/* A node that still sends to this one may have a quorum, or a longer log. */
 static int alone_check(const struct recovery *r)
 {
 	return setup_vacancy_check(&r->conf, r->listens ? r->self.port : 0,
 				   r->asks ? &r->survivor.members : NULL);
 }
 
-/* Open the old files.  The old nodes may return while the operator reads the warning. */
+/* Open the old files and ask for consent. Check again afterwards: old nodes may have returned. */
 static int consent_get(struct recovery *r)
 {
 	if (survivor_open(&r->survivor, &r->conf, &r->old, r->foreign_snapshots) || alone_check(r))
@@ -294,7 +294,7 @@ static int group_create(struct recovery *r, bool in_place)
 	opt.name = r->conf.name;
 	opt.node = r->conf.node;
 	opt.inherited = &inherited;
-	/* In place, alone_check() has listened already. */
+	/* For an in-place recovery, alone_check() has already listened for other nodes. */
 	opt.force |= in_place;
 	return restore_group(&r->survivor.source, opt);
 }
@@ -316,7 +316,7 @@ static int recover_create(struct recovery *r, const char *file)
 	code = code ?: retire_plan(&t, &r->old) ?: consent_get(r);
 	if (code || !t.in_place)
 		return code ?: group_create(r, false);
-	/* Ctrl-C ends the copy, and takes effect once the old files are back. */
+	/* Ctrl-C aborts the copy, but kills the process only after the old files are restored. */
 	before = setup_signals_block();
 	code = retire_end(&t, retire_begin(&t) ?: group_create(r, true));
 	sigprocmask(SIG_SETMASK, &before, NULL);
@@ -325,7 +325,7 @@ static int recover_create(struct recovery *r, const char *file)
 
 /* --- The command line ----------------------------------------------------- */
 
-/* Not by an abbreviation, which getopt(3) takes. */
+/* Require the full option name, although getopt(3) accepts abbreviations. */
 static int consent_option(const char *word)
 {
 	if (!strcmp(word, "--yes-i-lost-the-majority"))

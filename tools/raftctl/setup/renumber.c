@@ -104,7 +104,7 @@ static void member_add(struct ctl_snapshot *snap, const struct raft_ioc_member *
 	memcpy(p->addr, m->addr, sizeof(p->addr));
 }
 
-/* The node must not start before the checks, because this machine may be a copy. */
+/* Read the members from disk. The node must not start before the checks, as it may be a clone. */
 static int stopped_look(struct renumber *r)
 {
 	int err, code = renumber_conf_node(r) ?: log_find(r);
@@ -131,7 +131,7 @@ static int stopped_look(struct renumber *r)
 	return CTL_OK;
 }
 
-/* A group belongs to the thread and the sockets of its port, so it must restart to change that. */
+/* A group is tied to its port's thread and sockets, so changing the port needs a restart. */
 static bool changes_port(const struct renumber *r)
 {
 	const struct move *own = renumber_move(r, r->conf.node);

@@ -19,10 +19,10 @@ struct move {
 struct renumber {
 	char path[PATH_MAX];
 	char log[PATH_MAX];
-	char *text;			/* The configuration before the command, */
-	struct raft_conf conf;		/* and its parsed form. */
+	char *text;			/* The configuration before the command. */
+	struct raft_conf conf;		/* The parsed @text. */
 	bool running;
-	struct ctl_snapshot snap;	/* Of a stopped node: only ids and addresses. */
+	struct ctl_snapshot snap;	/* For a stopped node, only ids and addresses. */
 	unsigned int n;
 	struct move moves[RAFT_NODES_MAX];
 	struct ctl_up_options up;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * renumber_check.c - refuses new addresses that cannot be right, or that may belong to a copy.
+ * renumber_check.c - rejects new addresses that are invalid, or may belong to a node's clone.
  */
 #include "renumber.h"
 
 #include "join.h"
 
-#define QUERIES	2	/* until a node counts as silent */
+#define QUERIES	2	/* unanswered queries before a node counts as silent */
 
 const struct move *renumber_move(const struct renumber *r, uint32_t id)
 {

@@ -35,7 +35,10 @@ int renumber_conf_node(struct renumber *r)
 	return CTL_OK;
 }
 
-/* Frees @text, which is NULL after a lack of memory.  @peer is NULL for Listen. */
+/*
+ * Return an edited copy of @text, and free @text. A NULL @text, from an earlier allocation failure,
+ * is passed through. @peer is NULL to set Listen.
+ */
 static char *address_set(char *text, const struct raft_conf_peer *peer,
 			 const struct raft_ioc_member *m)
 {
@@ -49,7 +52,7 @@ static char *address_set(char *text, const struct raft_conf_peer *peer,
 	return edited;
 }
 
-/* Would the line of @peer, left as it is, repeat the new address of a node that has answered? */
+/* Would @peer's old address collide with the new address of a node that has answered? */
 static bool is_in_the_way(const struct renumber *r, const struct raft_conf_peer *peer)
 {
 	struct raft_ioc_member old = { };

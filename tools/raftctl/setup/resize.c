@@ -84,7 +84,7 @@ static int log_check(struct resize *r, bool *resized)
 	return err ? fail(r, err) : CTL_OK;
 }
 
-/* A file that has the new size already may be read-only. */
+/* Check that LogSize can be updated. If it is already correct, the file may be read-only. */
 static int conf_check(const struct resize *r)
 {
 	struct replacement trial;

@@ -13,9 +13,9 @@ struct resize {
 	uint64_t size;
 	char size_text[32];		/* the new value of LogSize */
 	bool force;
-	bool named_log;			/* by --log */
+	bool named_log;			/* --log was given */
 	bool ran;			/* the node ran when the command began */
-	bool stopped;			/* this command has stopped it */
+	bool stopped;			/* this command has stopped the node */
 	struct ctl_snapshot snap;	/* its last status; all zero if it did not run */
 	struct raft_conf current;	/* the settings in that status */
 	struct log_copy copy;

@@ -80,7 +80,7 @@ int resize_node_stop(struct resize *r)
 	return code;
 }
 
-/* The changes of "raftctl set" are not in the file. */
+/* Restart with the running settings, because the file lacks the changes of raftctl set. */
 static void keep_settings(struct resize *r)
 {
 	raft_conf_from_status(&r->current, &r->snap.st);

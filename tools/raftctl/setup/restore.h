@@ -12,13 +12,13 @@
  * struct restore_source - a snapshot, and the commands after it
  * @name: its path, for messages
  * @kind: "a backup" or "a node"
- * @info: its contents.  Of a node, @info.sessions only tells whether there are any
+ * @info: its contents. For a node, @info.sessions is only a boolean
  * @settings: the new node's retention limits, if they take effect, and its SnapshotAt
  * @drops_commands: the snapshot is from retention, and so has no state
  * @tables: the sessions that are open in the snapshot; used only if @info has sessions
  * @read: passes the contents to restore_command() and restore_state(), with @restore as their first
  *	argument.  Returns 0 once all has been verified, or a negative errno
- * @highest_id: of the old nodes; set by @read if it is known
+ * @highest_id: highest node id of the old group; set by @read if it is known
  * @why: explains an error of @read that is the source's fault; otherwise NULL or empty
  */
 struct restore_source {
@@ -40,7 +40,7 @@ struct restore_source {
  * @head: its header
  * @image: its image
  * @replaced: the snapshot has replaced the log, and a crash came before the log was emptied
- * @last_term: of the last entry
+ * @last_term: term of the last entry
  * @last_in_session: index of the last command that has a session
  * @members: the last configuration; empty if only the [Peer] sections name the members
  * @commit: entries up to here are known to be committed

@@ -43,7 +43,10 @@ u64 restore_size_needed(const struct restore_source *source)
 			       &source->settings);
 }
 
-/* An older member would retain the entries that close the sessions, and drop the commands. */
+/*
+ * With retention, omit the sessions. A member with an older module would retain the entries that
+ * close the sessions, and drop the commands instead.
+ */
 void restore_sessions_choose(struct restore_source *source)
 {
 	if (!source->info.sessions || !(log_retains(&source->settings) || source->drops_commands))

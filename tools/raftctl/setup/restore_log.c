@@ -18,8 +18,8 @@ struct restore {
 	struct restore_source *source;
 	struct log_writer *log;
 	int snapshot;
-	u64 bytes;	/* of the snapshot so far */
-	u32 crc;	/* of those bytes */
+	u64 bytes;	/* snapshot bytes written so far */
+	u32 crc;	/* checksum of those bytes */
 };
 
 /* Fill the log with no-ops up to index @last. */
@@ -37,8 +37,9 @@ static int append_noops(struct log_writer *log, u64 last, u64 term)
 }
 
 /*
- * The original serials had gaps where a proposal opened a session or was a retry, and the kernel
- * drops commands after a gap.  It always accepts serial 1 of a higher incarnation.
+ * Give each command serial 1, with its index as the incarnation. The original serials had gaps
+ * where a proposal opened a session or was a retry, and the kernel drops commands after a gap. It
+ * always accepts serial 1 of a higher incarnation.
  */
 int restore_command(void *restore, const struct backup_command *c, const void *data)
 {
@@ -76,7 +77,7 @@ static int append_image(struct restore *r)
 		.index = info->snapshot_index,
 		.term = info->snapshot_term,
 		.conf = r->log->members,
-		/* The mark below is stored in an origin. */
+		/* raft_image_mark_dropped() stores its mark in an origin, so add one. */
 		.tables.origins = { { r->log->sb.node_id, 1, 1, info->snapshot_index } },
 	};
 	u8 buf[RAFT_SNAPSHOT_META];
@@ -117,8 +118,8 @@ static int read_with_snapshot(struct restore *r)
 }
 
 /*
- * Fencing tokens and raft-etcd's revisions continue from the date in this name.  So the date must
- * pass those of the old data, even if this machine's clock is behind.
+ * Fencing tokens and raft-etcd's revisions continue from the date that names the history. So it
+ * must be later than the dates of the old data, even if this machine's clock is behind.
  */
 static u64 history_name(const struct backup_info *info, u64 date_ms)
 {
@@ -130,8 +131,9 @@ static u64 history_name(const struct backup_info *info, u64 date_ms)
 }
 
 /*
- * Any new group takes its first term from the date, and so passes all earlier terms, also those of
- * another restore.  The step makes the restore recognizable even if the clock is behind.
+ * A new group derives its first term from the date, and so exceeds all earlier terms, including
+ * those of another restore. Adding RAFTKO_RESTORE_TERMS makes the restore recognizable even if the
+ * clock is behind.
  */
 static void set_hard_state(struct log_writer *log, const struct backup_info *info)
 {
@@ -155,7 +157,7 @@ int restore_log(struct restore_source *source, struct log_writer *log, int snaps
 		return -EOVERFLOW;
 	set_hard_state(log, info);
 	err = info->snapshot_index ? read_with_snapshot(&r) : source->read(source, &r);
-	/* The kernel counts the subject of a change among the ids that join must not assign. */
+	/* Reserve the old node ids: join assigns only ids above a configuration's subject. */
 	if (source->highest_id > log->sb.node_id)
 		log->members.subject = source->highest_id;
 	return err ?: append_noops(log, info->last, info->term) ?:

@@ -66,7 +66,7 @@ static int attempt_examine(struct retirement *t, const char *name)
 			ctl_warn("%s: putting back the files of an interrupted attempt", name);
 		return t->resumed ? CTL_OK : move_back(t);
 	}
-	/* The token may be undelivered.  A group that has grown or stopped is recovered anew. */
+	/* Resume to print the token again. If the group has grown or stopped, recover it anew. */
 	t->resumed = exists(t->draft) && runs_alone(name);
 	return t->resumed ? CTL_OK : setup_move(t->marker, t->conf_aside);
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * survivor.c - reads from a stopped node's files the data that a backup of the node would have.
+ * survivor.c - extracts the equivalent of a backup from a stopped node's files.
  *
- * It chooses between log and snapshots as the kernel does at a start, but refuses any damage, and
- * treats all entries as committed.  The disk does not mark the duplicates among them, so the core's
- * own tables find those again.  The kernel finds the retries in a session when it applies them.
+ * It chooses between log and snapshots as the kernel does at a start, but rejects any corruption,
+ * and treats all entries as committed. Duplicate proposals are not marked on disk, so the core's
+ * dedup tables detect them again. The kernel detects retries within a session when it applies them.
  */
 #include "restore.h"
 
@@ -15,7 +15,7 @@
 
 #include "offline.h"
 
-/* @image is the state as of the current entry.  @error is that of the new files. */
+/* @image is the state as of the current entry. @error is from writing the new files. */
 struct replay {
 	struct survivor *from;
 	void *restore;
@@ -56,7 +56,10 @@ static int scan_log(struct survivor *s, struct raft_disk_scan *scan, const char 
 	return err;
 }
 
-/* A bad read of the last write looks like a torn write, but the operator was shown its entries. */
+/*
+ * Fail if a rescan ends at another index. A read error in the last write looks like a torn write,
+ * and would silently drop entries that the operator was shown.
+ */
 static int scan_again(struct survivor *s, struct raft_disk_scan scan, const char *label)
 {
 	return scan_log(s, &scan, label) ?: scan.tail.index != s->scan.tail.index ? -EIO : 0;
@@ -174,7 +177,7 @@ static int check_log(struct survivor *s)
 			       raft_disk_reason_name(scan->bad.reason));
 	if (err || !scan->tail.index)
 		return err ?: -ENODATA;
-	/* A start truncates the damage, and then only the hard state tells of it. */
+	/* A start truncates a corrupt log, and then only the hard state records the loss. */
 	if (st->reach >= RAFT_REACH_NEW)
 		return damaged(s, scan->tail.index + 1, scan->tail.pos,
 			       "what followed the last entry is lost, and nobody knows how much");
@@ -281,7 +284,7 @@ static void describe(struct survivor *s)
 	info->flags = st->flags & RAFT_DISK_STATEFUL ? BACKUP_STATE_MACHINE : 0;
 	info->group_id = s->scan.super.group_id;
 	info->history = st->history;
-	/* An incarnation is the date of a start. */
+	/* An incarnation is the time at which the node started. */
 	info->date_ms = st->incarnation / RAFT_NS_PER_MS;
 	info->term = max(st->term, s->last_term);
 	info->snapshot_index = of->index;
@@ -292,7 +295,7 @@ static void describe(struct survivor *s)
 	restore_sessions_choose(&s->source);
 }
 
-/* @foreign_snapshots are those of the node of which the log is a copy, so they may be newer. */
+/* @foreign_snapshots: the log is a copy, but the snapshots are the original's and may be newer. */
 int survivor_open(struct survivor *s, const struct raft_conf *conf,
 		  const struct node_storage *files, bool foreign_snapshots)
 {

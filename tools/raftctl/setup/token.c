@@ -100,7 +100,7 @@ static bool token_parse(const char *text, struct setup_token *token)
 	return valid;
 }
 
-/* The best candidate for a token in a text, in ascending order. */
+/* The result of searching a text for a token, from worst to best. */
 enum finding { NOTHING, PREFIX_ONLY, DAMAGED, NOT_ASCII, VALID };
 
 /* Other text around the token is ignored, so the whole output of create is a valid token file. */

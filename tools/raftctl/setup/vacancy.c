@@ -107,14 +107,14 @@ static int packet_check(struct listener *l, int fd)
 		return CTL_OK;
 	source = setup_address_from((struct sockaddr *)&sa, ntohs(udp.source));
 	len = min_t(ssize_t, len, at + RAFT_DATAGRAM_MAX);
-	/* Groups share packets.  A datagram without a receiver is from a machine that joins. */
+	/* One packet may carry several groups. Ignore joining machines, which name no receiver. */
 	for (; at < len && !raft_frag_parse(buf + at, len - at, &f); at += f.size)
 		if (f.to && !is_known(l, f.group))
 			return caller_explain(l, &f, &source);
 	return CTL_OK;
 }
 
-/* Fail if a group calls @port that neither runs here nor is configured under another @name. */
+/* Fail if @port gets traffic for a group that is neither running nor otherwise configured here. */
 static int calls_check(const char *name, uint16_t port)
 {
 	struct listener l = { .name = name, .port = port };
@@ -141,7 +141,7 @@ static int calls_check(const char *name, uint16_t port)
 	return code;
 }
 
-/* Nobody calls a node that has moved or was removed, but the leader still answers it. */
+/* Query the old members. They send nothing to a moved or removed node, but still answer it. */
 static int leader_check(const struct raft_conf *conf, const struct raft_membership *old)
 {
 	struct raft_ioc_member members[RAFT_NODES_MAX], *m = members;
