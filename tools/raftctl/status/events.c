@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * events.c - a stream of lines: what there is, then what changes.
+ * events.c - raftctl events: prints the current state, and then a line for each change.
  *
- * The kernel counts changes of role, term, leader, membership and failure; the
- * difference between two looks is printed.  What was undone between them is not
- * a line.
+ * The kernel counts changes of role, term, leader, membership and failure. This command prints the
+ * difference between two status queries, so it misses a change that is reverted in between.
  */
 #include "status.h"
 
@@ -94,7 +93,7 @@ static const char *membership(const struct raft_ioc_status *st)
 	return st->state & RAFT_STATUS_MEMBER ? "yes" : "no";
 }
 
-/* All fields if @old is NULL, else those that differ from it. */
+/* Print the fields that differ from @old, or all fields if @old is NULL. */
 static void group_line(const struct events_args *args, struct raft_json *j,
 		       const struct raft_ioc_status *st,
 		       const struct raft_ioc_status *old)
@@ -166,7 +165,7 @@ static bool peer_differs(const struct ctl_snapshot *a,
 	       strcmp(ctl_kind(a, p), ctl_kind(b, q));
 }
 
-/* Who went, who came, who is something else now. */
+/* Print the members that were removed, added or changed. */
 static void peer_changes(const struct events_args *args, struct raft_json *j,
 			 const struct ctl_snapshot *snap,
 			 const struct ctl_snapshot *old)
@@ -187,7 +186,7 @@ static void peer_changes(const struct events_args *args, struct raft_json *j,
 	}
 }
 
-/* Until the group stops; @snap is what has been printed. */
+/* Print changes until the group stops. @snap is the last state that was printed. */
 static int changes_print(int fd, const struct events_args *args,
 			 struct raft_json *j, struct ctl_snapshot *snap)
 {
@@ -224,7 +223,7 @@ static int group_events(const char *group, void *arg)
 	pid_t parent = getpid();
 	int fd, code;
 
-	/* A process for each: the device tells of one group per open file. */
+	/* Fork for each group, because an open /dev/raft reports on only one group. */
 	if (args->fork) {
 		fflush(stdout);
 		switch (fork()) {
@@ -272,11 +271,7 @@ static int children_wait(int code)
 	}
 }
 
-/*
- * Without a name: of all groups that there are now.
- *
- * Return: an exit code, CTL_OK once every group has stopped.
- */
+/* Without a name, follow all groups that are running now. Returns CTL_OK once all have stopped. */
 static int ctl_events(int argc, char **argv)
 {
 	static const struct option options[] = {

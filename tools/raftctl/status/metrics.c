@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * metrics.c - all groups here as metrics for Prometheus.
+ * metrics.c - raftctl metrics: exports all local groups to Prometheus.
  *
- * One table says which there are.  Names and labels are an interface: alerts and dashboards
- * of users have them.  A name that ends in _total is a counter, all others are gauges.
+ * Tables define the metrics. Names and labels are a stable interface, because users' alerts and
+ * dashboards depend on them. Names that end in _total are counters, and all others are gauges.
  */
 #include "status.h"
 
@@ -23,12 +23,12 @@
 enum value {
 	VALUE_U32,
 	VALUE_U64,
-	VALUE_MS,		/* u32, told in seconds */
-	VALUE_NS,		/* u64, told in seconds; all ones: never */
-	VALUE_SET,		/* u32, 1 unless it is 0 */
+	VALUE_MS,		/* u32, exported in seconds */
+	VALUE_NS,		/* u64, exported in seconds; UINT64_MAX is +Inf */
+	VALUE_SET,		/* u32, exported as 1 if nonzero */
 	VALUE_SET64,
-	VALUE_FLAG,		/* u32, 1 if it has a bit */
-	VALUE_IS,		/* u32, 1 if it is that */
+	VALUE_FLAG,		/* u32, exported as 1 if any bit of @arg is set */
+	VALUE_IS,		/* u32, exported as 1 if equal to @arg */
 };
 
 struct metric {
@@ -37,7 +37,7 @@ struct metric {
 	enum value value;
 	size_t offset;
 	uint32_t arg;
-	uint64_t feature;	/* a module without it gives no sample */
+	uint64_t feature;	/* RAFT_FEATURE_* that the metric requires */
 };
 
 #define ST_ARG(name, help, value, field, arg, ...) \
@@ -221,7 +221,7 @@ static void head_print(FILE *out, const char *name, const char *help)
 		total ? "counter" : "gauge");
 }
 
-/* Only the leader knows the others. */
+/* Only the leader tracks its peers, so only it exports their metrics. */
 static void peers_print(FILE *out, const struct metric *m, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
@@ -263,7 +263,7 @@ static void voters_print(FILE *out, const struct groups *all)
 	}
 }
 
-/* The states are the words of raftctl top. */
+/* The state labels match the states that raftctl top shows. */
 static void states_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	char label[CTL_LABEL_LEN];
@@ -325,7 +325,7 @@ static void up_print(FILE *out, const char *name, uint64_t group_id, uint32_t no
 		node, group_id, up);
 }
 
-/* A faulty file may be the reason why the group is stopped, so it counts too, with ids of 0. */
+/* An invalid configuration may be why the group is stopped, so export it too, with ids of 0. */
 static void stopped_print(FILE *out, const char *name)
 {
 	FILE *quiet = fopen("/dev/null", "we");
@@ -341,7 +341,7 @@ static void stopped_print(FILE *out, const char *name)
 		fclose(quiet);
 }
 
-/* A stopped group has no other metric, and their absence must not pass for health. */
+/* Export stopped groups as down. They have no other metrics, and must not look healthy. */
 static void configured_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap;
@@ -444,7 +444,7 @@ static int group_add(const char *name, void *arg)
 	return CTL_OK;
 }
 
-/* Whoever reads the file finds the old one or the new one, whole. */
+/* Replace the file atomically, so that the exporter never reads a partial one. */
 static int file_write(const char *path, const struct groups *all)
 {
 	char *text = NULL;
@@ -465,7 +465,7 @@ static int file_write(const char *path, const struct groups *all)
 	return err ? CTL_FAILED : CTL_OK;
 }
 
-/* Without the module there are no groups, which is an answer, too. */
+/* If the module is not loaded, report zero groups instead of failing. */
 static int ctl_metrics(int argc, char **argv)
 {
 	static const struct option options[] = {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * others.c - asks the other nodes of a group, for raftctl status --all.
+ * others.c - queries the other nodes of a group, for raftctl status --all.
  *
- * A node knows only what the leader tells it, and the leader only what it needs.  What a node
- * thinks of itself says that node.  So raftctl runs there, by ssh(1), as the user who asks
- * could do: no node listens for this.  All are asked at once, and told in their order.
+ * Only a node itself knows its full status, and no node serves it over the network. So this runs
+ * raftctl on each node through ssh(1), as the calling user. The queries run in parallel, and the
+ * results are printed in member order.
  */
 #include "status.h"
 
@@ -15,15 +15,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Somebody who is asked. */
+/* A query to one remote node. */
 struct other {
 	uint32_t id;
 	char host[RAFT_ADDR_STRLEN];
-	FILE *answer;		/* NULL: nobody could be asked */
+	FILE *answer;		/* output of ssh, or NULL if it could not start */
 	pid_t pid;
 };
 
-/* Of "[ADDRESS]:PORT" or "ADDRESS:PORT". */
+/* Extract ADDRESS from "[ADDRESS]:PORT" or "ADDRESS:PORT". */
 static void host_get(const struct raft_ioc_peer *p, char *host, size_t size)
 {
 	char addr[RAFT_ADDR_STRLEN];
@@ -34,7 +34,7 @@ static void host_get(const struct raft_ioc_peer *p, char *host, size_t size)
 	snprintf(host, size, "%.*s", (int)strcspn(addr + six, six ? "]" : ":"), addr + six);
 }
 
-/* Never a question at the terminal: the answers would mix. */
+/* Use BatchMode, because the prompts of parallel ssh processes would interleave. */
 static void ask(struct other *o, const char *group, bool json)
 {
 	char *argv[16] = {
@@ -84,11 +84,11 @@ static int tell(struct other *o, bool json)
 }
 
 /**
- * ctl_others() - print the status of all other members, by their own word
+ * ctl_others() - print the status that each other member reports
  * @snap: the group as this node knows it
- * @json: an object for each instead of a page
+ * @json: print a JSON object for each member instead of text
  *
- * Return: CTL_OK, or CTL_FAILED if one does not answer, which has been said.
+ * Return: CTL_OK, or CTL_FAILED after a warning if a member does not answer.
  */
 int ctl_others(const struct ctl_snapshot *snap, bool json)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * path.c - the network path to a member in words, for status and top.
+ * path.c - describes the network path to a member, for status and top.
  */
 #include "status.h"
 

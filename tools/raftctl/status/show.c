@@ -52,7 +52,7 @@ static int ctl_show(int argc, char **argv)
 
 	if (group_option(argc, argv, &group))
 		return CTL_USAGE;
-	/* The last word is a field if there are two, or if it is called so. */
+	/* The last argument is a field if it names one. With two arguments, it must. */
 	if (optind < argc && ctl_field_exists(argv[argc - 1]))
 		field = argv[argc - 1];
 	if (!field && argc - optind + !!group >= 2)

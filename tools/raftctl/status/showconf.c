@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * showconf.c - a running group as a file.
+ * showconf.c - raftctl showconf: prints a running group's configuration as a raft.conf(5).
  */
 #include "status.h"
 
-/* In a path of the file '%' means something. */
+/* Escape '%', which starts a specifier in the paths of raft.conf(5). */
 static void log_print(const char *path)
 {
 	fputs("Log = ", stdout);
@@ -14,8 +14,8 @@ static void log_print(const char *path)
 }
 
 /*
- * The kernel knows no path.  What the group's own file says is likely, and the usual place is
- * better than no line: with that the group would start without its keys.
+ * The kernel does not know the key file's path. Take it from the group's configuration, or else
+ * print the usual path: without a Keys line, the group would start unencrypted.
  */
 static void keys_print(const struct raft_ioc_status *st)
 {
@@ -48,7 +48,7 @@ static void group_print(const struct raft_ioc_status *st, uint64_t features)
 	       (unsigned long long)conf.log_size);
 	raft_addr_format(m->family, m->addr, m->scope_id, m->port, addr,
 			 sizeof(addr));
-	/* Of a member its [Peer] says it. */
+	/* A member needs no Listen, because its [Peer] section has the address. */
 	if (!(st->state & RAFT_STATUS_MEMBER))
 		printf("Listen = %s\n", addr);
 	if (st->start_flags & RAFT_START_BOOTSTRAP_ALL)

@@ -9,7 +9,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define INDENT		11	/* of the text after a label of the status */
+#define INDENT		11	/* column of the text after a status label */
 #define TABLE_HEAD	"  NODE "
 
 /* Is stdout a terminal that understands escape sequences? */
@@ -71,7 +71,7 @@ static enum ctl_style style_of(const char *line, enum ctl_style previous)
 	return strspn(line + indent, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") > 1 ? CTL_BAD : CTL_PLAIN;
 }
 
-/* The leader's table may lose the columns after MATCH.  They are aligned to the right. */
+/* On a narrow terminal, cut off the leader's right-aligned columns after MATCH. */
 static int table_width(const char *head, int width)
 {
 	const char *match = strstr(head, "MATCH");

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LOOK_MS	2000	/* so long nobody asks why there is no leader */
+#define LOOK_MS	2000	/* interval between checks of why there is no leader */
 
 struct wait_args {
 	const char *group;
