@@ -1,20 +1,23 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# bench_test.sh - feeds bad runs to the judges of tools/bench: count_report.py must notice a slower
-# module, latency_report.py a missed goal, and hold_trace.py a leader that falls silent. TAP on stdout.
+# bench_test.sh - feeds bad runs to the checkers of tools/bench: count_report.py must notice a
+# slower module, latency_report.py a missed goal, and hold_trace.py a leader that falls silent. TAP
+# on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# counts MODULE SINGLE BATCH BATCH_WITH_KEY: what count_guest.sh prints for these instructions.
+# counts MODULE SINGLE BATCH BATCH_WITH_KEY: mocks the output of count_guest.sh, with these
+# instruction counts.
 counts() {
 	local format='{"module":"'$1'","load":"%s","leader_ns":3000000,"done":1000,"failed":0,"unknown":0,"busy_ns":%s000}\n'
 	# shellcheck disable=SC2059
 	printf "$format" 'single, disk, key' "$2" 'single, disk, peer' 8000 'batch, memory' "$3" 'batch, memory, key' "$4" \
 		'single, memory' "$2" 'single, memory, key' "$2"
 }
-# judged TOOLCHAIN TODAY RELEASED [OPTION]: three figures for each module. EDIT spoils the run.
+# judged TOOLCHAIN TODAY RELEASED [OPTION]: runs count_report.py on three instruction counts for
+# each module. The sed script $EDIT corrupts the input.
 # shellcheck disable=SC2086
 judged() {
 	{ counts today $2; [ -z "$3" ] || counts v1 $3; } | sed "${EDIT:-}" >"$tmp/runs"
@@ -41,8 +44,8 @@ EDIT=4d rejects "count: a load is missing" 'not counted' judged gcc-12 "$today" 
 EDIT=d rejects "count: nothing was counted" 'not counted' judged gcc-12 "$today" "$released"
 EDIT='3s/"failed":0/"failed":1/' rejects "count: a proposal fails" 'proposals failed' judged gcc-12 "$today" "$released"
 
-# timed MEAN_US [OPTION...]: the report on a writer in the cloud. EDIT spoils the run, and with REASON
-# its goal is a known miss.
+# timed MEAN_US [OPTION...]: runs latency_report.py on one writer in the network profile "cloud".
+# The sed script $EDIT corrupts the input. $REASON marks the goal as a known miss.
 timed() {
 	echo 'cloud ko writers-1' >"$tmp/plan"
 	sed "${EDIT:-}" >"$tmp/runs.jsonl" <<-EOF
@@ -68,7 +71,7 @@ EDIT='s/:499/:501/g' accepts "latency: a rate that needs over 3 GHz" timed 2000
 says 'CPU-bound'
 EDIT='s/:1000000000/:999999999/' accepts "latency: no rate for less than a second" timed 2000
 says '1.00 +2.00$'
-# shared RATE: the guard for a lossy follower, if the group commits 1000 a second without that node.
+# shared RATE: checks the commit rate with a lossy follower against 1000/s with a dead follower.
 shared() {
 	local run='{"network":"cloud","system":"ko","load":"sick-follower-%s","round_trip_us":1,"durable_us":1,"done":9,'
 	run+='"mode":"propose","failed":0,"unknown":0,"elapsed_ns":1000000000,"per_second":%s,"mean_ns":1}\n'
@@ -79,7 +82,7 @@ shared() {
 }
 accepts "latency: a sick follower costs 5 %" shared 950
 rejects "latency: it costs 6 %" 'not ok .*0.94.*at least 0.95' shared 940
-# beside LOAD FIELDS: the guard for a shared disk, if a read takes 1 ms beside ordinary programs.
+# beside LOAD FIELDS: checks a shared-disk result against a baseline in which a read takes 1 ms.
 beside() {
 	local run='{"network":"lan","system":"ko","load":"%s","round_trip_us":1,"durable_us":1,"done":9,"failed":0,"unknown":0,%s}\n'
 	tools/bench/latency_plan.py shared-read-programs-1 "$1" >"$tmp/plan"
@@ -93,7 +96,7 @@ accepts "latency: a bulk writer causes no election" beside shared-bulk-realtime 
 rejects "latency: it causes one" 'not ok .*at most 0' beside shared-bulk-realtime '"mean_ns":1,"elections":1'
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
-# trace BEGIN END: heartbeats of node 1, one each 20 ms, in a trace of 5 s.
+# trace BEGIN END: writes a 5 s trace with a heartbeat of node 1 every 20 ms from BEGIN to END.
 trace() {
 	local t n
 	mkdir -p "$tmp/hold"
@@ -108,7 +111,7 @@ trace() {
 		echo ' sh-1 [000] ..... 105.000000: tracing_mark_write: hold-end'
 	} >"$tmp/hold/trace-20-1"
 }
-# held: what hold_report.py makes of it; the leader's term is the same afterwards.
+# held: succeeds if hold_report.py accepts the trace, given that the leader kept its term.
 held() {
 	echo '{"system":"raft.ko","storage":"mem","stress":"none","what":"hold","host_load":1,"heartbeat":20,"try":1,"held":true,"leader":1}' \
 		>"$tmp/hold/runs.jsonl"

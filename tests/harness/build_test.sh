@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# build_test.sh - module.sh --strict must see a warning however often the module was built, and
-# build what is in the work tree. With a small makefile in the kernel's place. And versions of
-# commits sort. TAP on stdout.
+# build_test.sh - module.sh --strict must report a warning on every rebuild, and must build the
+# current sources. A small makefile mocks kbuild. Also checks that version strings sort in commit
+# order. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
@@ -40,7 +40,7 @@ rejects "module.sh: an error beside a warning" 'error' module
 source_of two 'int two;'
 rejects "module.sh: the warning when the error is mended" 'unused' module --strict
 
-# A mistake is tried out, and what was there before is put back with its old time.
+# Edit a source file, then restore it with its old mtime. The module must still be rebuilt.
 source_of one 'int one;'
 cp -p "$tmp/tree/kmod/one.c" "$tmp/before"
 source_of one 'int mistake;'
@@ -76,7 +76,7 @@ ascending() { while [ $# -gt 1 ]; do dpkg --compare-versions "$1" lt "$2"; shift
 accepts "version.sh: later ones sort later, and above the released ones" \
 	ascending 0.1+20261230.235959 "${versions[@]}"
 
-# Both are unpacked inside a repository that has moved on.
+# Put an archive and a plain copy inside a repository with a newer commit, which they must ignore.
 mkdir "$tmp"/tree/{archive,copy}
 history archive HEAD | tar -x -C "$tmp/tree/archive"
 cp -r "$tmp/tree/tools" "$tmp/tree/copy"

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# A program in build/ may be stale, but the steps of check.sh build what they run.
+# Programs in build/ may be stale, so the checklists must use check.sh, which rebuilds them.
 checklists() { sed -n '/^Checklists/,$p' Documentation/internals/contributing.rst | paste -sd ' '; }
 runs_no_binary() { checklists | grep -v '``build/' | grep -q tests/check.sh; }
 accepts "the checklists run no program that they do not build" runs_no_binary
@@ -23,7 +23,7 @@ cd "$tmp/tree" || exit 2
 sed -i -nE '/^(programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
 printf 'check:\n\t@tests/check.sh\n' >Makefile
 stand_in tests/module/plan.py 'echo some/one some/other'
-# An ordinary user on Debian with two CPUs, who lacks QEMU if NO_QEMU is set.
+# Mock an ordinary user on Debian with two CPUs. QEMU is missing if NO_QEMU is set.
 stand_in bin/id 'echo 1000'
 stand_in bin/nproc 'echo 2'
 stand_in bin/uname 'echo x86_64'
@@ -32,7 +32,7 @@ printf 'ID=debian\nVERSION_CODENAME=trixie\n' >os-release
 export LAB_OS_RELEASE=$PWD/os-release PATH=$PWD/bin:$PATH
 
 check() { tests/check.sh "$@"; }
-# steps SCRIPT: what each step does; its name is in $1.
+# steps SCRIPT: makes every step run SCRIPT, with the step's name in $1.
 steps() { stand_in tests/steps.sh "echo 1..1; $1"; }
 
 steps 'echo "ok - $1"'
@@ -76,13 +76,13 @@ steps 'echo "ok - $1"; setsid -w tests/hung.sh now; :'
 CHECK_LIMIT=2 rejects "a step that hangs" 'time limit after .* in tests/hung.sh now$' check unit
 accepts "its processes are gone" flock -w 60 build/lock true
 
-# The kernel's build ends only after a later step, which a second lane must start meanwhile.
+# The mock kernel build waits for a later step, so check.sh must run that step in parallel.
 steps 'for _ in {1..600}; do [ -e build/cases_vm ] || [ "$1" != kernels ] || sleep 0.1; done
 [ "$1" != kernels ] || { [ -e build/cases_vm ] && sleep 0.5; } || exit
 [[ $1 != @(kunit|drill) || -e build/kernels ]] && touch "build/$1" && echo "ok - $1"'
 accepts "only the steps that boot the kernel wait for it" check
 
-# Each part notes that it ran. build/extra says what else the step models does.
+# Each part appends its name to build/ran. The step "models" also runs build/extra.
 sed -i -E '/^(programs|kernels|kunit|drill) /d' tests/runner/steps.txt
 sed -i '1i programs host setup - all' tests/runner/steps.txt
 steps 'echo "${2:-$1}" >>build/ran; [ "$1" != models ] || . build/extra; echo "ok - $1"'

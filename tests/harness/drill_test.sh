@@ -11,7 +11,8 @@ cp build/{raftdump,drill-interrupt.so} "$tmp"
 cp build/raftctl "$tmp/real"
 export SETUP=plain
 
-# broken PATTERN SCRIPT: a seed of transfers, with a raftctl that runs SCRIPT for these arguments.
+# broken PATTERN SCRIPT: runs a drill of leadership transfers, with a raftctl that runs SCRIPT when
+# its arguments match PATTERN.
 broken() {
 	printf '#!/bin/sh\ncase $* in %s) %s ;; *) exec real "$@" ;; esac\n' "$1" "$2" >"$tmp/raftctl"
 	chmod +x "$tmp/raftctl"
@@ -32,7 +33,7 @@ rejects "drill: a repeated index" 'rule 7: index' \
 accepts "drill: a failure's script runs" tools/lab/um.sh --time-travel "$tmp/failed-3.sh"
 says '^Joined group demo as node 2'
 
-# broken_etcd STEP SCRIPT: a seed of that step, with SCRIPT in place of raft-etcd.
+# broken_etcd STEP SCRIPT: runs a drill that favors STEP, with SCRIPT in place of raft-etcd.
 broken_etcd() {
 	cp build/raftctl "$tmp"
 	cp build/raft-etcd "$tmp/real"
@@ -46,7 +47,7 @@ rejects "drill: a removed daemon that stays" 'rule 4: .* keeps running' broken_e
 rejects "drill: a watch that loses its history" 'rule 1: .* cancels a watch' \
 	broken_etcd transfer 'exec real "$@" --lowest-revision 9'
 
-# long_run STATEMENT: judges a flawless long run, after this Python statement has changed it.
+# long_run STATEMENT: checks the results of a flawless long run, altered by this Python statement.
 long_run() {
 	WORKLOAD='' SETUP='' PYTHONPATH=tests/drill python3 -B - <<-EOF
 		import plugin, run

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# floors_test.sh - tests/floors.py notices each breach of its rules. TAP on stdout.
+# floors_test.sh - tests/floors.py notices each violation of the layering rules. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 floors=$PWD/tests/floors.py folders=(tools/raftctl/{,*/})
 
-# checked [FILE TEXT]...: a raftctl with these sources.
+# checked [FILE TEXT]...: runs floors.py on a mock raftctl tree with these sources.
 checked() (
 	cd "$(mktemp -d -p "$tmp")" && mkdir -p "${folders[@]}" && touch "${folders[@]/%/own.h}" || exit
 	while [ $# != 0 ]; do

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# compared MEMBERS [NAME...]: today's structure has these members.
+# compared MEMBERS [NAME...]: compares a structure that has MEMBERS with its released layout.
 compared() {
 	gcc -g -xc -c -o "$tmp/layout.o" - <<<"
 		struct ${OLD:-released_msg} { long term, index; char flags[2]; } old;

@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# lib.sh - for the tests of the tests: what is in order passes, what is broken is noticed.
-# Source it at the top of the work tree; a file ends with tap_done.
+# lib.sh - helpers for testing the test tools, which must accept good input and reject bad input.
+# Source it from the top of the work tree, and end each test file with tap_done.
 #
 #   accepts NAME CMD...        CMD exits with 0
-#   rejects NAME REGEX CMD...  it does not, and says this
-#   says REGEX                 so did the last one
-#   copy PATH...               into $tmp/tree, for scripts that look around themselves
-#   stand_in PATH SCRIPT       a program there
+#   rejects NAME REGEX CMD...  CMD fails, and its output matches REGEX
+#   says REGEX                 the output of the last CMD matches REGEX
+#   copy PATH...               copies into $tmp/tree, for scripts that use relative paths
+#   stand_in PATH SCRIPT       creates a mock program in $tmp/tree
 #
 # CMD may be a function: it runs in a subshell with set -e.
 

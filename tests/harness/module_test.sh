@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# module_test.sh - the judges of tests/module, without a module: functions of its tests get what
-# a broken one would leave. TAP on stdout.
+# module_test.sh - tests the checkers of tests/module without a module, by feeding them the output
+# of a broken module. TAP on stdout.
 # shellcheck disable=SC2034 # what the functions of tests/module look at
 set -u
 cd "$(dirname "$0")/../.." || exit 2
@@ -14,7 +14,7 @@ mkdir "$TMP"
 for file in tests/module/{lib,shared}.sh tests/module/cases/*/*.sh; do
 	# shellcheck disable=SC1090
 	. "$file"
-	only=(none)	# no test of the files runs
+	only=(none)	# define the functions, but run no case
 done
 set +e
 
@@ -24,7 +24,7 @@ twice=$(defined tests/module/cases/*/*.sh | uniq -d | grep ^t_
 	defined tests/module/{lib,shared,service}.sh tools/lab/{cluster,netns}.sh <(defined tests/module/cases/*/*.sh | uniq) | uniq -d)
 accepts "each test and each shared function has a unique name${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
 
-# --- What is there ------------------------------------------------------------
+# --- Assertions ---------------------------------------------------------------
 
 printf '%s\t1\t1.0\tw1-%s\n' 7 1 8 2 10 3 >"$TMP/log.1"
 printf '%s\n' 8 7 10 >"$TMP/acked"
@@ -35,7 +35,7 @@ rejects "acked_there: one is lost" 'lost: index 9' acked_there w1 "$TMP/acked"
 : >"$TMP/acked"
 rejects "acked_there: nothing was told" 'nothing of w1' acked_there w1 "$TMP/acked"
 
-# kept N: the log ends with N commands of the last round.
+# kept N: runs last_hundred on a mock log that ends with N commands of the last round.
 kept() {
 	last_round=$1
 	raft_get() { echo 1; }
@@ -67,7 +67,7 @@ printf '%s\n' 'raft-test 1 begins: one' 'raft: the log is full' 'raft-test 2 beg
 accepts "klog_has: what this test made the kernel say" klog_has 'it runs'
 rejects "klog_has: what an earlier test did" '' klog_has 'is full'
 
-# t_of FUNC: one test, as run.sh does it, with nothing to prepare.
+# t_of FUNC: runs one test as run.sh does, but without setup or cleanup.
 t_of() {
 	set +e
 	prepare() { :; }
@@ -109,7 +109,7 @@ rejects "tests_done: one was abandoned" 'only 1 of 2' ends_with_results 1
 names_three() { only=(t_a t_b t_c); ends_with_results 2; }
 rejects "tests_done: a named test never ran" 'only 2 of these' names_three
 
-# Its job holds a lock for as long as it lives.
+# The background job holds a lock, so that job_is_gone can detect its exit.
 t_leaves_job() {
 	exec 9>"$tmp/job"
 	flock 9
@@ -124,7 +124,7 @@ ending=(wait)
 TEST_LIMIT=2 rejects "t: it takes too long" 'takes longer than 2 s' t_of t_leaves_job
 accepts "t: nor does the job of that one" job_is_gone
 
-# --- Want of memory --------------------------------------------------------------
+# --- Allocation failures ---------------------------------------------------------
 
 for i in 1 2 3; do echo "m$i-1" >"$TMP/acked.$i"; done
 acked=$(count_acked)

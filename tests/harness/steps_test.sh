@@ -22,7 +22,7 @@ at_least() { included "bash -c '. tests/tap.sh; tap_at_least $1 echo ok - a'"; }
 accepts "tap_at_least: all tests" at_least 1
 rejects "tap_at_least: one is missing" 'its plan is 1..2' at_least 2
 
-# linted VERSION: a checker that rejects the word "bad" in a.sh, and in the file that a.sh sources.
+# linted VERSION: lints with a mock checker that rejects the word "bad" in a.sh or the sourced b.sh.
 linted() {
 	# shellcheck source=tests/lint.sh
 	. tests/lint.sh
@@ -56,7 +56,7 @@ accepts "steps.sh: a scenario is refused with its message" refused '# Refused: n
 rejects "steps.sh: with another one" '' refused '# Refused: no such link'
 rejects "steps.sh: a scenario that does not say with which" '' refused 'nodes 1 2 3'
 
-# on_module SKIPS: the step, with 300 more scenarios than the lab may skip.
+# on_module SKIPS: runs that step with a mock lab that skips SKIPS of LAB_SKIPS + 300 scenarios.
 may=$(sed -n 's/^LAB_SKIPS=//p' tests/steps.sh)
 copy tests/scenario-tap.sh
 seq -f "$tmp/tree/tests/scenarios/some/%g.scn" $((300 + may)) | xargs touch
