@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# etcd.sh - raft-etcd on the module. tests/etcd/nodes.py is its clients.
+# etcd.sh - raft-etcd on the module. The clients are in tests/etcd/nodes.py.
 # machine: vm
 
 t_etcd() {
@@ -10,7 +10,7 @@ t_etcd() {
 }
 t "raft-etcd: one store, leases, a late write, snapshots" t_etcd 4
 
-# A later boot numbers its proposals anew, and the daemon must still recognize its own writes.
+# A new incarnation restarts its proposal numbers. The daemon must still recognize its own writes.
 t_etcd_boot() {
 	boot_behind
 	ns 3 "$RAFT_TOOLS/raft-etcd" 2>"$TMP/daemon" &

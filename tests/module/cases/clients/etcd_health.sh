@@ -15,7 +15,7 @@ checks() {
 
 # urls I [HOST]: the client URLs that a client on node I learns.
 urls() { ns "$1" curl -s "http://${2:-127.0.0.1}:2379/v3/cluster/member/list" -d '{}' | grep -oP 'http://[^"]+' | xargs; }
-# lists URLS OPTIONS: node 1 lists these, if each daemon has the options, with its node for %.
+# lists URLS OPTIONS: restarts the daemons with OPTIONS (% is the node id). Node 1 must list URLS.
 lists() {
 	local i
 	for i in 1 2 3; do
@@ -149,9 +149,9 @@ t_etcd_nearly_full() {
 }
 t "raft-etcd: so does a log with room for small commands only" t_etcd_nearly_full
 
-# recipe PAGE REGEX: these options of the manual, with the lab's addresses and files.
+# recipe PAGE REGEX: extracts options from the manual, with the test's addresses and paths.
 recipe() { grep -ozP -- "(?s)$2" "$TOP/Documentation/use/$1.rst" | tr '\0\\\n' ' ' | sed "s|192.0.2|10.77.0|g; s|/etc/raft|$TMP|g"; }
-# protects OPTIONS MESSAGE...
+# protects OPTIONS MESSAGE...: a daemon that starts with OPTIONS must log each MESSAGE.
 protects() {
 	local message
 	[ ! -e "$TMP/pid1" ] || kill_daemon 1
@@ -188,7 +188,7 @@ t "raft-etcd: the manual's options combine, and the daemon logs each address's p
 
 import_from_2() { ns 1 "$RAFT_TOOLS/raft-etcd" import --endpoints 10.77.0.2:2379 127.0.0.1:2379; }
 
-# Another group stands in for etcd. The client renews as rarely as a session of etcd's Go client.
+# A second group mocks etcd. The client renews as rarely as a session of etcd's Go client.
 t_etcd_import_guard() {
 	local i renewer
 	for i in 1 2; do on_machine $i "raftctl create demo --address 10.77.0.$i --log-size 1M" >/dev/null; done

@@ -6,7 +6,8 @@
 # shellcheck source=tests/module/etcd.sh
 . "$TOP/tests/module/etcd.sh"
 
-# founds I COMMAND, joins I FOUNDER [OPTION]
+# founds I COMMAND: creates or restores the group on machine I.
+# joins I FOUNDER [OPTION]: machine I joins through machine FOUNDER.
 founds() { on_machine "$1" "umask 077; raftctl $2 --address 10.77.0.$1 && raftctl token demo >$TMP/token" >/dev/null; }
 joins() { on_machine "$1" "raftctl join demo 10.77.0.$2 --token-file $TMP/token ${3:-}"; }
 names() { call "$1" cluster/member/list '{}' | grep -oP '"name":"\K[^"]+|http://[^"]+' | xargs; }

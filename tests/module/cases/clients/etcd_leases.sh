@@ -7,7 +7,7 @@
 # shellcheck source=tests/module/etcd.sh
 . "$TOP/tests/module/etcd.sh"
 
-# narrow_follower RATE: three daemons, and this rate towards the follower.
+# narrow_follower RATE: starts three daemons, and limits the traffic to $follower to RATE.
 narrow_follower() {
 	RAFT_ET=$STOCK_ET cluster g 3 -s 32M
 	daemons 1 2 3
@@ -16,7 +16,7 @@ narrow_follower() {
 	modprobe sch_netem 2>/dev/null || :
 	tc -n labbr qdisc add dev "v$follower" root netem rate "$1" delay 1ms limit 200
 }
-# ballast KB: $TMP/ballast is a put of this size.
+# ballast KB: writes a put request of this size to $TMP/ballast.
 ballast() { printf "{\"key\":\"load\",\"value\":\"%0$(($1 * 333 * 4))d\"}" 0 >"$TMP/ballast"; }
 is_alive() { call "$leader" lease/leases '{}' | grep -q "\"ID\":\"$1\""; }
 ttl_of() { grep -oP '\bTTL(":"|\()\K\d+' <<<"$1"; }
@@ -107,7 +107,7 @@ t_etcd_window_reopens() {
 }
 t "raft-etcd: a put that has timed out holds up no later put" t_etcd_window_reopens
 
-# burst WHEN: 200 puts at once, which must all succeed. $took is the simulated time in ms.
+# burst WHEN: sends 200 parallel puts, which must all succeed. $took is the simulated time in ms.
 burst() {
 	local began=${EPOCHREALTIME/./}
 	call 1 'kv/put?[1-200]' "@$TMP/ballast" -Z --parallel-immediate --parallel-max 200 >"$TMP/puts" 2>/dev/null

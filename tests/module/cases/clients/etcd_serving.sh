@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# etcd_serving.sh - a raft-etcd that cannot serve lets its clients go, and one that is slow does not.
+# etcd_serving.sh - raft-etcd disconnects its clients when it cannot serve, but not when it is slow.
 # machine: um
 
 # shellcheck source=tests/module/etcd.sh
 . "$TOP/tests/module/etcd.sh"
 
-# on_own_disks LOG_SIZE [OPTION...]: three nodes and daemons, each with all its files in /mnt/tI.
+# on_own_disks LOG_SIZE [OPTION...]: starts three nodes and daemons, with node I's files in /mnt/tI.
 on_own_disks() {
 	local i
 	for i in 1 2 3; do mount -t tmpfs -o size=24M,X-mount.mkdir tmpfs /mnt/t$i; done
@@ -17,7 +17,7 @@ on_own_disks() {
 	follower=$((leader % 3 + 1))
 }
 fill_disk() { ! cat /dev/zero >"/mnt/t$1/filler" 2>/dev/null || fail "the disk does not fill"; }
-# puts I COUNT [OPTION...]: of 40 KB each, up to the first failure.
+# puts I COUNT [OPTION...]: sends COUNT puts of 40 KB to node I, and stops at the first failure.
 puts() { page "$1" "v3/kv/put?[1-$2]" -f --fail-early -o "$TMP/page" "${@:3}" -d "{\"key\":\"load\",\"value\":\"$(printf %040000d 0)\"}"; }
 
 t_etcd_full_leader() {
@@ -47,7 +47,7 @@ t_etcd_clients_leave() {
 	page $follower metrics | grep -x 'etcd_server_has_leader 0'
 	call $follower maintenance/status '{}' -f
 	call $follower cluster/member/list '{"linearizable":true}' -f
-	# The distant node connects later, so etcdctl begins with the stuck one.
+	# Delay the connection to the leader, so that etcdctl tries the stuck node first.
 	modprobe sch_netem 2>/dev/null || :
 	tc -n "n$follower" qdisc add dev eth0 root netem delay 5ms
 	all=127.0.0.1:2379,10.77.0.$leader:2379
@@ -60,13 +60,13 @@ t_etcd_clients_leave() {
 }
 t "raft-etcd: a stuck node hangs up on JSON calls, and etcdctl leaves it" t_etcd_clients_leave
 
-# watches_on I: a plain watch, and one that requires a leader.
+# watches_on I: starts a plain watch and a watch that requires a leader.
 watches_on() {
 	watch_as watch "$1"
 	watch_as leader-watch "$1" -H "$NEEDS_LEADER"
 }
 
-# try NAME COMMAND...: prints NAME if it succeeds, and NAME:waits if it is not even refused.
+# try NAME COMMAND...: prints NAME if COMMAND succeeds, and NAME:waits if curl times out.
 try() {
 	local status=0
 	"${@:2}" >/dev/null 2>&1 || status=$?
@@ -98,9 +98,9 @@ working() {
 	done
 }
 
-# only CAUSE INTERFACE...: these work on the follower, beside those that always do.
+# only CAUSE INTERFACE...: exactly these must work on the follower, plus three that always work.
 only() { is "$(working $follower | xargs)" "$(xargs <<<"livez serializable status ${*:2}")" "$1"; }
-# serves_again CAUSE: without a restart.
+# serves_again CAUSE: all interfaces of the follower must recover without a restart.
 serves_again() {
 	until_true page $follower health -f -o /dev/null || fail "no recovery after $1: $(cat "$TMP/said$follower")"
 	sleep 1
@@ -114,7 +114,7 @@ t_etcd_serving() {
 	on_own_disks 1M
 	watches_on $follower
 
-	# First, because later the logs differ in their free room, and one fills before the others.
+	# Test the full log first. Later the logs differ in free space, and would not fill together.
 	for i in 1 2 3; do fill_disk $i; done
 	! puts $follower 40 || fail "the log does not fill"
 	sleep 10
@@ -166,7 +166,7 @@ t_etcd_serving() {
 }
 t "raft-etcd: each cause that keeps a node from serving, on each interface" t_etcd_serving
 
-# hears VALUE: both watches get this put, and have never ended.
+# hears VALUE WATCH...: puts VALUE. Each WATCH must receive it, and must not have ended.
 hears() {
 	local name
 	call "$leader" kv/put "{\"key\":\"key1\",\"value\":\"$1\"}" -f

@@ -4,7 +4,7 @@
 # library-server.sh - libraftko in a server with workers, slow disks and a state on disk.
 # machine: um
 
-# server I <PYTHON: runs at node I.
+# server I <PYTHON: runs the Python code on node I.
 server() {
 	use_python_package
 	PYTHONPATH+=:$TOP/tests/library

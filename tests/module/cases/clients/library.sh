@@ -4,7 +4,7 @@
 # library.sh - libraftko and its Python package on the module. tests/library has the rest.
 # machine: um
 
-# script I <PYTHON: runs at node I.
+# script I <PYTHON: runs the Python code on node I.
 script() {
 	ns "$1" /usr/bin/python3 -c "import errno, os, raftko
 from total import Total
@@ -108,8 +108,8 @@ takes_more() {
 	for i; do until_true has_taken "$i" $(($(grep -c '^job-' "$TMP/taken.$i") + 2)) || fail "worker $i gets no jobs"; done
 }
 
-# crash_deaf I: the node dies with commands that the others commit. It comes back when their results
-# are only in a snapshot.
+# crash_deaf I: blocks node I's input, and crashes it with commands in flight, which the others
+# commit. Restarts the node once their results are only in a snapshot.
 crash_deaf() {
 	local i last
 	ns "$1" nft 'add table ip deaf; add chain ip deaf in { type filter hook input priority 0; policy drop; }'

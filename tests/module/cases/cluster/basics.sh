@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# basics.sh - what a cluster is for: one leader, one log, through every failure of a
-# minority.
+# basics.sh - election and replication: a group keeps one leader and one log if a minority fails.
 # machine: vm
 
 t_elect() {
@@ -63,7 +62,7 @@ t_failover_load() {
 	done
 	wait
 	same_logs g 1 2 3
-	# A proposal at the stopped node may be lost, and is then called unknown; never twice.
+	# A proposal on a stopped node may be lost (outcome unknown), but is never applied twice.
 	is "$(sort "$TMP/log" | uniq -d)" "" "commands that are there twice"
 	for i in 1 2 3; do
 		acked_there "w$i" "$TMP/acked.$i"

@@ -1,22 +1,22 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# frozen.sh - threads of a node that are frozen, as they all are before a machine hibernates:
-# what it said or wrote from then on it would not know when it goes on.
+# frozen.sh - freezes a node's threads, as hibernation does. A frozen node must not send or write
+# anything, because it would not remember that after it resumes.
 # machine: vm
 
 FREEZER=/mnt/tfreezer
 threads() { grep -lE '^raft(_wal)?/' /proc/[0-9]*/comm | cut -d/ -f3 | sort; }
 is_frozen() { [ "$(cat $FREEZER/some/freezer.state)" = FROZEN ]; }
 thaws() { echo THAWED >$FREEZER/some/freezer.state; }
-# freezes PID...: until thaws.
+# freezes PID...: freezes these tasks until thaws is called.
 freezes() {
 	local pid
 	mkdir -p $FREEZER
 	mount -t cgroup -o freezer none $FREEZER
 	mkdir -p $FREEZER/some
 	for pid; do echo "$pid" >$FREEZER/some/cgroup.procs; done
-	# What stays frozen could not be ended.
+	# Frozen tasks cannot be killed, so thaw them even if the test fails.
 	trap thaws EXIT
 	echo FROZEN >$FREEZER/some/freezer.state
 	until_true is_frozen || fail "cannot be frozen: $(cat "/proc/$1/comm")"
@@ -49,7 +49,7 @@ t_frozen() {
 }
 t "a node that is frozen says and writes nothing, and goes on when it is thawed" t_frozen
 
-# Nobody knows for how long the machine slept.
+# The length of a sleep is unknown, so the leader must drop its lease.
 t_frozen_lease() {
 	alone_with_lease
 	# shellcheck disable=SC2046

@@ -1,12 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# hold.sh - a real-time process on every processor that never sleeps: the leader stays, it
-# is heard, what is proposed is committed, and a leader that is gone is replaced. `make hold`
-# measures how short heartbeats may be.
+# hold.sh - with a real-time busy loop on every CPU, the leader keeps its term, heartbeats arrive,
+# proposals commit, and failover works. `make hold` measures the shortest safe heartbeat interval.
 # machine: vm
 
-# hogs SECONDS: SCHED_FIFO, priority 50; who ends them is above.
+# hogs SECONDS: runs a SCHED_FIFO busy loop on each CPU, under a timeout(1) of higher priority.
 hogs() {
 	local cpu
 	for ((cpu = 0; cpu < $(nproc); cpu++)); do
@@ -17,12 +16,13 @@ hogs() {
 hogs_gone() { local pid; for pid in "${HOGS[@]}"; do wait "$pid" || :; done; HOGS=(); }
 above() { chrt -f 90 "$@"; }
 
-# above_ends NODE COMMAND: beside the hogs, which it ends; fails if they were gone before.
+# above_ends NODE COMMAND: runs COMMAND at a higher priority than the hogs, then kills them. Fails
+# if they had already exited.
 above_ends() {
 	above nsenter "--net=/run/netns/n$1" sh -c "$2 && kill ${HOGS[*]}"
 }
 
-# Deadlines of nodes that were looked at later than half a second.
+# Counts the traced timers that were handled more than half a second late.
 much_too_late() { awk -F late_ns= '/raft_timer:/ && $2 > 500000000 { n++ } END { print n + 0 }' /sys/kernel/tracing/trace; }
 
 t_hold() {
@@ -69,8 +69,8 @@ nvme_ready() {
 	is "$(cat /sys/block/nvme0n1/queue/fua)" 1 "whether it knows FUA"
 }
 
-# A disk that writes through its cache when asked to. Nothing on the way to it may be left to
-# threads of the kernel that are not real-time: they would run 50 ms of each second.
+# hold_on DEVICE: commits to a disk with FUA while the hogs run. The write path must not depend on
+# kernel threads that are not real-time, because those get only 50 ms of each second.
 hold_on() {
 	local term times dev=$1 HOGS=()
 	mkfs.ext4 -q -F "$dev"
@@ -82,12 +82,12 @@ hold_on() {
 	times=$(stat -c '%n %y' /lab/nvme/g.*.log)
 	term=$(raft_get g "$leader" term)
 	hogs 60
-	# They take a moment to come, and this shell does not run beside them.
+	# Wait for the hogs to start. That must happen at high priority, as they starve this shell.
 	above_ends "$leader" "sleep 2; $RAFT_TOOLS/raft-bench propose -g g -t 8 -r 50 -T 10 -j" >"$TMP/bench" ||
 		fail "those processes were gone before: $(cat "$TMP/bench")"
 	hogs_gone
 	is "$(stat -c '%n %y' /lab/nvme/g.*.log)" "$times" "times of the logs, which would be the journal's work"
-	# A leader that can make nothing durable for so long would have stepped down.
+	# If its writes had stalled, the leader would have stepped down.
 	is "$(raft_get g "$leader" term)" "$term" "term ($(cat "$TMP/bench"))"
 	same_logs g 1 2 3
 	raft_down g 1 2 3
@@ -113,7 +113,7 @@ count_flushes() {
 	raft_down g 1
 }
 
-# An ordinary worker sends each flush. That is why the manual prefers a file to the device.
+# Flushes need a kworker that is not real-time, so the manual prefers a file to a raw device.
 t_hold_flushes() {
 	nvme_ready
 	dd if=/dev/zero of=$NVME bs=1M count=1 status=none oflag=direct

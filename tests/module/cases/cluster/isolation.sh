@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# isolation.sh - groups see each other neither across namespaces nor across names.
+# isolation.sh - groups with different names or network namespaces are isolated from each other.
 # machine: vm
 
 t_ports() {
@@ -46,7 +46,7 @@ t_twelve() {
 }
 long "twelve groups on one endpoint" t_twelve
 
-# The same name, id, addresses and port once more, on another bridge.
+# Runs a second cluster with the same name, id, addresses and port on another bridge.
 t_twins() {
 	local i elsewhere
 	cluster g 3
@@ -86,7 +86,7 @@ t "the same cluster twice in two sets of namespaces" t_twins
 dying() { sed -n 's/^nr_dying_descendants //p' /sys/fs/cgroup/cgroup.stat; }
 none_dying() { [ "$(dying)" = 0 ]; }
 
-# A socket holds the control group that it belongs to, also one that was removed.
+# A socket pins its cgroup, even after the cgroup has been removed.
 t_control_group() {
 	local some=/sys/fs/cgroup/some
 	[ "$LAB_GUEST" != um ] || skip "this kernel has no control groups of sockets"

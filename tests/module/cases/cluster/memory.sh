@@ -1,17 +1,17 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# memory.sh - allocations of the module fail at random: each costs a message or an
-# ENOMEM, never what was acknowledged, never the group, while snapshots are taken and sent
-# and a node comes and goes. Needs failslab and fail_page_alloc, with their filter by caller,
-# which the kernels of User-mode Linux have.
+# memory.sh - the module's allocations fail at random during snapshots and membership changes. A
+# failure may drop a message or return ENOMEM, but must not lose acknowledged data or stop the
+# group. Needs failslab and fail_page_alloc with the stack trace filter, as in the User-mode Linux
+# kernels.
 # machine: um
 
-MEMORY_SECONDS=${MEMORY_SECONDS:-20}	# with failures, at least one, for each of the tests
+MEMORY_SECONDS=${MEMORY_SECONDS:-20}	# minimum duration of fault injection in each test
 FAULTS_DIR=/sys/kernel/debug
-FAULTS_MAX=1000000			# that are injected, counted down
+FAULTS_MAX=1000000			# initial value of "times", which each fault decrements
 
-# faults KIND SETTING=VALUE...: of failslab or fail_page_alloc, for what raft.ko calls.
+# faults KIND SETTING=VALUE...: enables failslab or fail_page_alloc for calls from raft.ko.
 faults() {
 	local kind=$1 start size kv
 	shift
@@ -35,16 +35,15 @@ faults_end() {
 
 injected() { echo $((FAULTS_MAX - $(cat $FAULTS_DIR/"$1"/times))); }
 
-# What the tests need, or they are skipped.
+# Checks that the kernel has fault injection. A VM without it skips the test.
 faults_ready() {
 	[ -e $FAULTS_DIR/failslab/require-start ] || mount -t debugfs debugfs $FAULTS_DIR 2>/dev/null || :
 	[ -e $FAULTS_DIR/failslab/require-start ] || lacking vm "allocation that fails on demand"
-	# That the kernel could not get memory is what is wanted.
+	# Warnings about failed allocations are expected here.
 	echo 'page allocation failure|vmalloc error' >>"$LAB_EXPECT"
 }
 
-# acked_load I: commands at node I, one after the other; those that are acknowledged are in
-# $TMP/acked.I.
+# acked_load I: proposes commands one by one on node I, and lists acknowledged ones in $TMP/acked.I.
 acked_load() {
 	local i=$1 k=0
 	while [ ! -e "$TMP/enough" ]; do
@@ -57,26 +56,26 @@ acked_load() {
 	done
 }
 
-# commands I: all of them, from the snapshot of node I, which has those before, and behind it.
+# commands I: prints all commands of node I, first from its snapshot and then from its log.
 commands() {
 	local at
 	ctl "$1" tail -g g --no-follow --long >"$TMP/tail.$1" || return
 	at=$(awk -F'\t' '$3 == "snapshot" { print $1 }' "$TMP/tail.$1")
 	if [ -n "$at" ]; then
 		ctl "$1" snapshot g --save - 2>"$TMP/saved.$1" || return
-		# Another one, by now?
+		# Fail if a newer snapshot was taken in the meantime.
 		[ "$(cat "$TMP/saved.$1")" = "$at" ] || return
 	fi
 	awk -F'\t' '$3 != "snapshot" && $4 != "" { print $4 }' "$TMP/tail.$1"
 }
 
-# A state machine at node I: what it has applied, as a snapshot.
+# snapshot_at I: acts as node I's state machine, and stores all applied commands as a snapshot.
 snapshot_at() {
 	commands "$1" >"$TMP/state.$1" || return
 	ctl "$1" snapshot g --file "$TMP/state.$1" --index "$(tail -n 1 "$TMP/tail.$1" | cut -f 1)"
 }
 
-# Node 4 joins with an empty log, or is removed and loses it.
+# Adds node 4 with an empty log, or removes the node and deletes its log.
 come_or_go() {
 	if [ "$(raft_get g 4 member)" = yes ]; then
 		ctl 1 member remove -g g 4 && ctl 4 down g && rm -f "$RAFT_DIR"/g.4.*
@@ -87,8 +86,7 @@ come_or_go() {
 }
 where_is() { echo "$1=10.77.0.$1:7000"; }
 
-# meddle TURN: what an operator does, in turn; all of it may fail with ENOMEM, and be tried
-# again.
+# meddle TURN: runs the next of a cycle of operator actions. Any of them may fail with ENOMEM.
 meddle() {
 	local i=$((RANDOM % 3 + 1))
 	case $(($1 % 8)) in
@@ -101,7 +99,7 @@ meddle() {
 	esac >/dev/null 2>&1
 }
 
-# acked_more: at each of the three nodes something was acknowledged since $acked was counted.
+# acked_more: each of the three nodes has acknowledged a command since $acked was set.
 count_acked() { wc -l "$TMP"/acked.[123] | awk '$2 != "total" { print $1 }'; }
 acked_more() { paste <(count_acked) <(echo "$acked") | awk '$1 <= $2 { bad = 1 } END { exit bad || NR != 3 }'; }
 
@@ -181,7 +179,7 @@ t_memory_nowait() {
 	faults_ready
 	cluster g 1 -s 32M
 	lines before 10 | propose g 1 -q
-	# None that cannot wait succeeds: the log lives on what a worker fetches for its owner.
+	# Fail every atomic allocation, so that the log depends on memory from a worker thread.
 	faults fail_page_alloc ignore-gfp-wait=Y min-order=0 stacktrace-depth=32 probability=100
 	until_true some_more || fail "the log ends at $(raft_get g 1 applied)"
 	[ "$(injected fail_page_alloc)" -gt 0 ] || fail "nothing has failed"
@@ -192,14 +190,14 @@ t_memory_nowait() {
 	once 10 before
 	once 10 after
 }
-# Any may be refused.
+# Proposes 500 commands, ignoring refusals. Succeeds once 4000 entries are applied.
 some_more() {
 	lines more 500 | propose g 1 -q -k -b 50 --timeout 1s >/dev/null 2>&1 || :
 	[ "$(raft_get g 1 applied)" -ge 4000 ]
 }
 t "no memory for who cannot wait: a worker fetches it, and the group goes on" t_memory_nowait 1
 
-# Commands that need two pages in a row, alone and several in a message.
+# These commands need two contiguous pages, either alone or batched in a message.
 t_memory_fragmented() {
 	local two=/sys/kernel/slab/kmalloc-8k/failslab size
 	faults_ready

@@ -1,32 +1,32 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# soak.sh - everything at once for a while: proposers on all nodes, some of them killed,
-# readers of the log, of status, sysfs and debugfs, nodes that go down and come up. Then
-# the logs are equal, and nothing acknowledged is lost, doubled or out of order.
+# soak.sh - runs proposers on all nodes and kills some, reads the log, status, sysfs and debugfs,
+# and restarts nodes, all at once. Afterwards the logs must be equal, and no acknowledged command
+# may be lost, duplicated or reordered.
 # machine: vm
 
 SOAK=${SOAK:-15}		# seconds
-# Bytes: there is no compaction, and a node whose log is full first stops taking part.
+# Proposers stop below this many free bytes: without compaction, a full node would drop out.
 SOAK_ROOM=24000000
 
 soaking() { [ ! -e "$TMP/soak.end" ]; }
 soak_room() { [ "$(ctl "$1" show g log_room 2>/dev/null || echo $SOAK_ROOM)" -ge $SOAK_ROOM ]; }
 
-# soak_proposer P I: batches of lines p<P>-<K>-1 and so on at node I, a line at a time, up
-# to the first failure; every third batch is long, and raftctl is killed in it. What is
-# acknowledged goes to acked.<P>: the first lines of a batch.
+# soak_proposer P I: proposes batches of lines p<P>-<K>-1, ... on node I, one line at a time. A
+# batch ends at its first failure. Every third batch is long, and raftctl is killed during it. The
+# acknowledged lines are appended to acked.<P>.
 soak_proposer() {
 	local p=$1 i=$2 k=0 n pid
 	while soaking && soak_room "$i"; do
 		k=$((k + 1))
 		n=$(((k + p) % 3 ? 40 : 1500))
 		lines "p$p-$k" $n >"$TMP/in.$p"
-		# Not ns, a function: $! is to be raftctl itself.
+		# Avoid the function ns, so that $! is the pid of raftctl itself.
 		nsenter "--net=/run/netns/n$i" stdbuf -oL "$RAFT_TOOLS/raftctl" propose -g g - \
 			<"$TMP/in.$p" >"$TMP/out.$p" 2>>"$TMP/err.$p" &
 		pid=$!
-		# It is our child, so the pid is its own until we wait for it.
+		# The pid of a child cannot be reused before we wait for it.
 		if [ $n = 1500 ]; then
 			sleep "0.$((RANDOM % 8 + 1))"
 			kill -KILL $pid 2>/dev/null && echo $pid >>"$TMP/killed"
@@ -37,8 +37,8 @@ soak_proposer() {
 	done
 }
 
-# soak_watcher I: whatever can be read of a group, while it is there and while it is not. What
-# gave anything is in $TMP/seen.
+# soak_watcher I: keeps reading every interface of node I, whether or not the node runs. Interfaces
+# that returned data are listed in $TMP/seen.
 soak_watcher() {
 	local i=$1
 	while soaking; do
@@ -51,14 +51,14 @@ soak_watcher() {
 }
 sees() { ! "${@:2}" | grep -a . || echo "$1" >>"$TMP/seen"; }
 
-# A batch is proposed a line after the other: in the log it is 1 to some number, in order.
+# Lines are proposed one at a time, so the log must hold a prefix of each batch, in order.
 soak_order() {
 	grep '^p' "$TMP/log" | awk -F- '
 		$3 != ++n[$1 "-" $2] { print "out of order or twice: " $0; bad++ }
 		END { exit bad > 0 }' >&2 || fail "a proposer's lines are not there once each, in order"
 }
 
-# All that the test is about has happened. A slow kernel needs more than SOAK seconds for it.
+# True after a log read, a kill and a commit. A slow kernel needs over SOAK seconds for these.
 soaked() { grep -qsx log "$TMP/seen" && [ -s "$TMP/killed" ] && grep -qs . "$TMP"/acked.*; }
 
 t_soak() {

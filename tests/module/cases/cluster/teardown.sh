@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# teardown.sh - the end of a group, in every way and under load, leaves nothing behind
-# and waits for nobody.
+# teardown.sh - however a group is stopped, even under load, it leaks nothing and does not hang.
 # machine: vm
 
 t_netns_gone() {
@@ -21,7 +20,7 @@ t_netns_gone() {
 	once 5 after
 }
 
-# The namespace goes while processes in it are still writing to its group.
+# Deletes the namespace while processes in it are still writing to its group.
 kill_ns() {
 	local pid
 	ip netns del "n$1"
@@ -37,7 +36,7 @@ t_netns_all() {
 	load g 1 2 3
 	load h 1 2 3
 	sleep 1
-	# What holds a namespace is its processes: the groups must go with the last one.
+	# Processes pin a namespace, so its groups must stop when the last process exits.
 	unload
 	lab_net_down
 	raft_unload
@@ -112,7 +111,7 @@ t_down_wakes() {
 }
 t "down wakes waiting proposers (unknown) and readers" t_down_wakes
 
-# Without a majority nothing commits: every proposer waits when it is killed.
+# Nothing commits without a quorum, so every proposer is still blocked when it is killed.
 t_sigkill() {
 	local k rest
 	cluster g 3

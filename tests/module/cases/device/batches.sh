@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# batches.sh - many commands in one call: in order, all or what fits, and each told what
-# became of it. Bad arguments are badinput_batch.c's.
+# batches.sh - a batch commits in order, as far as it fits, and each command gets its own outcome.
+# badinput_batch.c tests invalid arguments.
 # machine: vm
 
 t_batches() {
 	local i pids=()
 	cluster g 3
-	# At the leader and at the followers, at once; batches that do not divide the number.
+	# Propose on all nodes at once. The last batch of each stream is a partial one.
 	for i in 1 2 3; do
 		probe $i stream-batch g "a$i" 1000 64 0 & pids+=($!)
 		probe $i stream-batch g "b$i" 500 7 0 & pids+=($!)
@@ -22,7 +22,7 @@ t "batches of each node at once, each in order" t_batches
 
 t_batch_leaders() {
 	local i term pids=()
-	# Little room: a batch comes in parts.
+	# With this small limit, a batch is accepted in parts.
 	cluster g 3 -s 64M MaxUncommitted=4K
 	term=$(raft_get g "$leader" term)
 	for i in 1 2 3; do probe $i stream-batch g "s$i" 2000 64 100 & pids+=($!); done
@@ -30,7 +30,7 @@ t_batch_leaders() {
 		sleep 0.3
 		ctl 1 transfer -g g >/dev/null 2>&1 || :
 	done
-	# And one that is not prepared for it.
+	# After the transfers, force an unplanned failover.
 	leader=$(raft_wait_leader g 1 2 3)
 	pull "$leader"
 	# shellcheck disable=SC2046
@@ -47,7 +47,7 @@ t "batches in parts, and leaders that change: each command once, in order" t_bat
 
 t_batch_room() {
 	cluster g 3 MaxUncommitted=4K
-	# Four of 1 KiB have room; those are committed, and the others are not applied.
+	# Four commands of 1 KiB fit and are committed. The other six must not be applied.
 	is "$(probe "$leader" part-batch g part 10 1024)" "4 EAGAIN" "what was taken of ten, not waiting"
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
@@ -70,7 +70,7 @@ t_batch_full() {
 	want=$((n * 10 + ${got% *}))
 	is "$(raft_log g 1 | wc -l)" $want "commands"
 	until_true none_fits || fail "there is always room for more"
-	# Who waits until there is room is not woken before.
+	# poll() must not report POLLOUT until there is room.
 	probe 1 poll-out g 300000 >"$TMP/poll" &
 	pid=$!
 	until_true grep -q waits "$TMP/poll" || fail "poll says that there is room"
@@ -122,7 +122,7 @@ t_batch_stop() {
 	until_true threads_wait $pid 1 || fail "it does not wait"
 	raft_down g "$leader"
 	if wait $pid; then fail "a batch of a group that stopped says that it worked"; fi
-	# One that is killed.
+	# Kill a caller that is blocked in a batch.
 	( exec nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/module-probe" stream-batch g kill 64 64 0 ) &
 	pid=$!
 	until_true threads_wait $pid 1 || fail "it does not wait"
@@ -131,7 +131,7 @@ t_batch_stop() {
 }
 t "a batch whose group stops, or whose caller is killed" t_batch_stop
 
-# On tmpfs the log has blocks of 4096 bytes, so an entry that is written alone takes one at least.
+# On tmpfs the log has 4096-byte blocks, and an entry that is written alone takes a whole block.
 t_small_log() {
 	local RAFT_DIR=/mnt/t
 	mount -m -t tmpfs tmpfs $RAFT_DIR

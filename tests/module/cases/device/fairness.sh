@@ -50,7 +50,7 @@ t_fair_abandoned() {
 		except BlockingIOError:
 			print("ready", file=sys.stderr, flush=True)
 		signal.pause()'
-	# The two queues are level, so one proposal may still go first.
+	# Blocking and non-blocking writers are tied, so one proposal may still go first.
 	ctl 1 propose -g g --timeout 500ms first 2>/dev/null || :
 	refused 1 'too much waits' ctl 1 propose -g g --timeout 500ms overtakes
 	mend 1

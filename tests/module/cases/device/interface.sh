@@ -94,7 +94,7 @@ t_events_follow() {
 knows_leader() { [ "$(tail -n 1 "$TMP/follow")" = "$leader" ]; }
 t "a program that waits for each change knows the leader" t_events_follow
 
-# sysfs_agrees I: with `raftctl show`, in each field that the other tests read from sysfs.
+# sysfs_agrees I: compares sysfs with `raftctl show`, in each field that tests read from sysfs.
 sysfs_agrees() {
 	local name value field compared=0
 	ctl "$1" show g >"$TMP/show"
@@ -149,7 +149,7 @@ t_uevent() {
 }
 t "uevents tell of roles, in their namespace only" t_uevent
 
-# The first event of a node that starts again, which comes before it has heard of anybody.
+# A restarted node sends its "add" uevent before it hears from any peer.
 t_uevent_add() {
 	cluster g 1
 	raft_down g 1

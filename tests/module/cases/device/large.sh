@@ -1,11 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# large.sh - commands of a megabyte: whole at every node, whatever the network does, and
-# in datagrams that fit into it.
+# large.sh - megabyte commands reach every node intact over a bad network, without IP fragmentation.
 # machine: um
 
-# wires CONDITION...: what netem does to what each node sends.
+# wires CONDITION...: applies these netem settings to the outgoing traffic of each node.
 wires() {
 	local i
 	modprobe sch_netem 2>/dev/null || :
@@ -45,7 +44,7 @@ t_slow_line() {
 	local sent
 	RAFT_ET=5s cluster g 3 -s 64M Heartbeat=50ms ProposeTimeout=60s
 	modprobe -a sch_tbf sch_prio 2>/dev/null || :
-	# Two processors would reorder the datagrams, which costs copies, too.
+	# Two CPUs would reorder the datagrams, which also causes retransmissions.
 	[ "$(nproc)" = 1 ] ||
 		ip netns exec labbr sh -c "echo 1 >/sys/class/net/v$leader/queues/rx-0/rps_cpus"
 	ns "$leader" tc qdisc add dev eth0 root handle 1: tbf rate 4mbit burst 4k limit 32mb
@@ -57,7 +56,7 @@ t_slow_line() {
 }
 t "on a slow line entries are sent once" t_slow_line
 
-# The heartbeats go between the parts.
+# Heartbeats must be interleaved with the fragments of large messages.
 t_large_heartbeat() {
 	local term
 	cluster g 3 -s 64M
@@ -68,12 +67,12 @@ t_large_heartbeat() {
 }
 realtime "50 commands of $LARGE bytes depose no leader" t_large_heartbeat
 
-# large_mtu MTU [-6]
+# large_mtu MTU [-6]: large commands must pass this MTU without IP fragmentation.
 large_mtu() {
 	local mtu=$1 i out
 	shift
 	set_mtu "$mtu"
-	# What leaves in one call is cut apart before it is seen, as on a wire.
+	# Disable GSO, so that the sniffer sees the packets as they would be on the wire.
 	for i in 1 2 3; do ns $i ip link set eth0 gso_max_segs 1; done
 	cluster g 3 -s 32M "$@"
 	for i in 1 2 3; do
@@ -101,7 +100,7 @@ t "IPv6, MTU 1280: nothing is cut" t_mtu_1280
 t_mtu_9000() { large_mtu 9000; }
 t "IPv4, MTU 9000: nothing is cut" t_mtu_9000
 
-# Nor does it have to be cut by a device that can, which one that does not sum cannot.
+# Without checksum offload there is no UDP segmentation offload. Sending must still work.
 t_large_singly() {
 	local i
 	cluster g 3 -s 32M
@@ -113,8 +112,8 @@ t_large_singly() {
 }
 t "commands of $LARGE bytes over devices that do not sum" t_large_singly
 
-# Less than what a path must carry (1280, wire.rst): what is small passes, so the leader stays;
-# what is not is said, waits, and is not cut instead.
+# The MTU is below the required 1280 (wire.rst). Heartbeats pass, so the leader stays. A large
+# command causes a warning and waits, without IP fragmentation.
 t_mtu_small() {
 	local term pid
 	cluster g 3 -s 32M
@@ -139,8 +138,8 @@ t_mtu_small() {
 }
 t "IPv4, MTU 1000: it is said, and goes on when the path is right" t_mtu_small
 
-# What the kernel remembers of a path after an ICMP message is a route with an MTU.  It does so
-# for ten minutes, also if the path was narrow for a second.
+# The route mimics a path MTU learned from ICMP. The kernel caches that for ten minutes, even if the
+# MTU was low for only a second.
 t_mtu_remembered() {
 	local i
 	cluster g 3 -s 32M

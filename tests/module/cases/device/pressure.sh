@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# pressure.sh - more is proposed than can be committed: what is taken is bounded, who
-# wants to wait waits, and each proposer's commands keep their order.
+# pressure.sh - backpressure: uncommitted proposals are bounded, blocking writers wait for room, and
+# each proposer's commands keep their order.
 # machine: vm
 
-# pressure I CUT...: fills node I up while CUT are cut off; what waits goes on afterwards.
+# pressure I CUT...: partitions the nodes CUT, and fills node I's proposal queue. Blocked proposals
+# must commit once the partition heals.
 pressure() {
 	local i=$1 k pids=() last
 	shift
@@ -14,7 +15,7 @@ pressure() {
 	is "$(probe "$i" fill g full 1024)" 4 "commands of 1 KiB that 4 KiB have room for"
 	[ "$(raft_get g "$i" last)" -le $((last + 4)) ] || fail "the log goes on"
 	refused 1 'too much waits' ctl "$i" propose -g g --timeout 500ms late
-	# These have nothing accepted yet, and wait for room.
+	# The queue is full, so these writers block on their first command.
 	for k in 1 2 3 4 5 6; do
 		lines "w$k" 20 | propose g "$i" -q --timeout 300s & pids+=($!)
 	done
@@ -58,7 +59,7 @@ t_pressure_follower() {
 t "a follower that is cut off bounds what it keeps, and goes on in order" t_pressure_follower
 
 t_pressure_count() {
-	# A lone entry takes a block.
+	# The log must be large, because an entry that is written alone takes a whole block.
 	cluster g 3 -s 32M
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
@@ -66,7 +67,7 @@ t_pressure_count() {
 	is "$(probe "$1" fill g few 0)" 1024 "small commands that a follower keeps"
 	is "$(probe "$leader" fill g some 0)" 1024 "small commands that a leader keeps"
 	mend 1 2 3
-	# All that the kernel took comes, without anybody who waits for it.
+	# Every accepted command must commit, although its caller no longer waits.
 	ctl "$1" propose -g g few-1025 >/dev/null
 	ctl "$leader" propose -g g some-1025 >/dev/null
 	same_logs g 1 2 3
@@ -86,7 +87,7 @@ t_stream() {
 		sleep 0.3
 		ctl 1 transfer -g g >/dev/null 2>&1 || :
 	done
-	# What waits in it goes on under the next one.
+	# Pending proposals must commit under the next leader.
 	until_true ctl 1 transfer -g g >/dev/null || fail "nobody takes over"
 	for i in "${pids[@]}"; do wait "$i" || fail "a stream"; done
 	[ "$(raft_get g 1 term)" -gt "$term" ] || fail "one leader all the time"

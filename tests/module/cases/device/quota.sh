@@ -4,7 +4,7 @@
 # quota.sh - the kernel memory that programs can hold through /dev/raft.
 # machine: vm
 
-# holds_share DIVISOR WHAT: the kernel has grown by about that share of the RAM, and no more.
+# holds_share DIVISOR WHAT: kernel memory must have grown by about RAM / DIVISOR, and no more.
 holds_share() {
 	local limit grown=$(($(kernel_memory) - before))
 	limit=$(awk -v divisor="$1" '/^MemTotal/ { print int($2 / divisor) }' /proc/meminfo)
@@ -14,7 +14,7 @@ holds_share() {
 	has_kasan || [ $grown -le $((limit + limit / 10)) ] || fail "$2: more than the limit"
 }
 
-# kmalloc() takes twice the size for these commands.
+# kmalloc() rounds these 4100-byte commands up to twice their size.
 t_quota_writes() {
 	local before
 	cluster g 2 ProposeTimeout=600s
@@ -93,7 +93,7 @@ cgroup_of() {
 	limited=(sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$cgroup")
 }
 
-# All threads write at once, and together they have more bytes than the machine.
+# All threads write at once, and their commands together exceed the machine's RAM.
 t_quota_cgroup() {
 	cgroup_of 64M
 	cluster g 1 -s 200M Memory=128M RetainBytes=80M ProposeTimeout=600s

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# readers.sh - read barriers that wait for each other. Rounds are counted, never timed.
+# readers.sh - concurrent read barriers share round trips, which are counted rather than timed.
 # machine: vm
 
 t_readers_share() {

@@ -3,14 +3,14 @@
 # rights.sh - what users other than root may do.
 # machine: vm
 
-# as_group GID PROGRAM ARGS...: at node 1, as a user of that group who has no rights of his own.
+# as_group GID PROGRAM ARGS...: runs PROGRAM on node 1 as an unprivileged user in Unix group GID.
 as_group() {
 	local gid=$1 program=$2
 	shift 2
 	[ -e "$TMP/$program" ] || cp "$RAFT_TOOLS/$program" "$TMP/"
 	ns 1 setpriv --reuid 65534 --regid "$gid" --clear-groups "$TMP/$program" "$@"
 }
-# A state machine of that group takes a snapshot, and gives results.
+# may_state GID: succeeds if this Unix group may take a snapshot and report results.
 may_state() {
 	as_group "$1" raftctl propose -g g next >/dev/null
 	as_group "$1" raftctl snapshot g --empty >/dev/null && as_group "$1" module-probe applied g
@@ -24,7 +24,7 @@ may_not_state() {
 t_state_group() {
 	cluster g 1
 	chmod 666 /dev/raft
-	# Whoever may write, if nothing else is said.
+	# By default, any user with write access may act as the state machine.
 	may_state 4242 || fail "an ordinary user's state machine is refused"
 	ctl 1 set -g g StateGroup=4242
 	may_state 4242 || fail "a member of the group of users is refused"
@@ -33,7 +33,7 @@ t_state_group() {
 	is "$(ctl 1 showconf g | grep StateGroup)" "StateGroup = 4242" "the setting"
 	ctl 1 set -g g StateGroup=root
 	may_not_state 4242
-	# By the file, from the start on, and back.
+	# Start with StateGroup in the configuration file, then remove it with sync.
 	raft_down g 1
 	sed -i 's/^LogSize/StateGroup = 4243\n&/' "$RAFT_DIR/g.conf"
 	raft_up g 1

@@ -1,16 +1,16 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# sessions.sh - a client that repeats its commands, at whatever node and whatever happens
-# in between: applied once, the same answer. And what a state machine makes of them.
+# sessions.sh - a command that a client retries in a session is applied once and gets the same
+# answer, on any node and after any failure. Also tests the results that a state machine reports.
 # machine: vm
 
 session() { ctl "$1" session -g g; }
-# as I SESSION SERIAL ARGS...: propose with them at node I.
+# as I SESSION SERIAL ARGS...: proposes on node I with this session and serial number.
 as() { local i=$1 s=$2 n=$3; shift 3; ctl "$i" propose -g g --session "$s" --serial "$n" "$@"; }
 later='session is closed, or has a later command'
 
-# machine I [FROM]: a state machine at node I, which answers "did COMMAND at I".
+# machine I [FROM]: starts a state machine on node I, whose result is "did COMMAND at I".
 machine() {
 	local i=$1
 	ctl "$i" tail -g g --from "${2:-1}" --long | while read -r index _ _ cmd; do
@@ -28,7 +28,7 @@ t_repeat() {
 		is "$(as "$i" "$s" 1 --json another | tr ',' '\n' | grep -c "\"index\":$first")" 1 "and of another with its number"
 	done
 	is "$(lab_in 2 cat /sys/class/raft/g/sessions)" 1 "sessions"
-	# All at once, at each.
+	# Propose the same command on all three nodes at once.
 	for k in $(seq 2 20); do
 		pids=()
 		for i in 1 2 3; do
@@ -40,9 +40,9 @@ t_repeat() {
 	done
 	refused 3 "$later" as 2 "$s" 19 all-19
 	refused 3 "$later" as 3 "$s" 1 one
-	# No session has this id: a command has it.
+	# $first is the index of a command, so it is not a valid session id.
 	refused 3 "$later" as 1 "$first" 1 x
-	# After a fail-over.
+	# Retries are still deduplicated after a failover.
 	i=$(as 2 "$s" 21 last)
 	leader=$(raft_wait_leader g 1 2 3)
 	raft_down g "$leader"
@@ -52,7 +52,7 @@ t_repeat() {
 	for k; do is "$(as "$k" "$s" 21 last)" "$i" "index after the fail-over at node $k"; done
 	refused 3 "$later" as "$1" "$s" 20 all-20
 	raft_up g "$leader"
-	# After a restart of them all.
+	# Retries are still deduplicated after all nodes restart.
 	raft_down g 1 2 3
 	raft_up g 1 2 3
 	raft_wait_leader g 1 2 3 >/dev/null
@@ -85,7 +85,7 @@ t_unknown() {
 }
 t "what was unknown is repeated elsewhere" t_unknown
 
-# opened N: sessions at node 1, sixteen at a time; the id of the last.
+# opened N: opens N sessions on node 1, sixteen at a time, and prints the highest id.
 opened() {
 	seq "$1" | xargs -P 16 -I{} nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" session -g g |
 		sort -n | tail -n 1
@@ -127,14 +127,14 @@ t_result() {
 	s=$(session 2)
 	is "$(as 1 "$s" 1 --result one)" "did one at 1" "result in a session"
 	is "$(as 1 "$s" 1 --result one)" "did one at 1" "result of the repeated command"
-	# Each node has its own.
+	# Each node returns the result of its local state machine.
 	is "$(as 3 "$s" 1 --result one)" "did one at 3" "result of the repeated command at node 3"
 	is "$(as 3 "$s" 2 --result two)" "did two at 3" "the next result"
 	refused 3 "$later" as 1 "$s" 1 --result one
 	index=$(as 2 "$s" 2 two)
 	is "$(as 2 "$s" 2 --result --json two | tr -d ' ' | grep -o "\"index\":$index,")" "\"index\":$index," "index with the result"
 	is "$(as 2 "$s" 2 --result --json two | grep -o '"text": *"did two at 2"' | wc -l)" 1 "result as JSON"
-	# Over a fail-over: the others' machines have it.
+	# After a failover, the remaining nodes still have their results.
 	raft_down g "$leader"
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
@@ -149,11 +149,11 @@ t_no_result() {
 	local s index pid
 	cluster g 3
 	s=$(session 1)
-	# Nobody answers.
+	# No state machine runs, so the wait for a result times out.
 	refused 5 'committed at index [0-9]+, but no result came' as 1 "$s" 1 --result --timeout 500ms one
 	is "$(as 1 "$s" 1 --result --timeout 500ms --json one 2>/dev/null | grep -o '"result_state": *"late"' | wc -l)" 1 "state as JSON"
 	index=$(as 1 "$s" 1 one)
-	# Passed over: there is none, and it is known at once.
+	# If the state machine skips the command, the caller learns at once that it has no result.
 	as 1 "$s" 1 --result --timeout 90s one >"$TMP/over" 2>&1 &
 	pid=$!
 	sleep 0.5
@@ -161,17 +161,17 @@ t_no_result() {
 	if wait $pid; then fail "a result of a command that was passed over: $(cat "$TMP/over")"; fi
 	grep -q "committed at index $index, but there is no result" "$TMP/over" || fail "said: $(cat "$TMP/over")"
 	refused 5 'there is no result' as 1 "$s" 1 --result --timeout 90s one
-	# Given later at another node.
+	# On another node, the result arrives while the caller waits.
 	as 2 "$s" 1 --result --timeout 90s one >"$TMP/late" 2>&1 &
 	pid=$!
 	sleep 0.5
 	head -c 4096 /dev/zero | tr '\0' r | ctl 2 applied -g g "$index" --result -
 	wait $pid || fail "no result: $(cat "$TMP/late")"
 	is "$(tr -d r <"$TMP/late" | wc -c) $(wc -c <"$TMP/late")" "0 4096" "the largest result"
-	# The first one stays.
+	# A second result for the same index does not replace the first.
 	printf x | ctl 2 applied -g g "$index" --result -
 	is "$(as 2 "$s" 1 --result one | wc -c)" 4096 "the result, given twice"
-	# An empty one is one.
+	# An empty result is valid.
 	index=$(as 2 "$s" 2 two)
 	ctl 2 applied -g g "$index" --result /dev/null
 	as 2 "$s" 2 --result two >"$TMP/empty"
@@ -180,7 +180,7 @@ t_no_result() {
 	refused 1 'longer than 4096' ctl 2 applied -g g "$index" --result "$TMP/big"
 	refused 1 'not applied here' ctl 2 applied -g g 1000000
 	refused 1 'not a command' ctl 2 applied -g g 1 --result /dev/null
-	# The node stops meanwhile.
+	# The node stops while a caller waits for a result.
 	raft_level g 1 2 3
 	index=$(raft_get g 3 applied)
 	as 3 "$s" 3 --result --timeout 90s three >"$TMP/stop" 2>&1 &
@@ -195,7 +195,7 @@ t_no_result() {
 }
 t "results that do not come: late, passed over, given later, stopped" t_no_result
 
-# A state machine that keeps nothing begins anew after a crash, and gives results again.
+# A state machine without stored state replays the log after a restart, and reports results again.
 t_restart_result() {
 	local s pid
 	cluster g 3
@@ -205,7 +205,7 @@ t_restart_result() {
 	raft_down g 1 2 3
 	raft_up g 1 2 3
 	raft_wait_leader g 1 2 3 >/dev/null
-	# Waits for the machine, which begins later.
+	# This retry blocks until the state machine has started.
 	as 1 "$s" 1 --result --timeout 90s one >"$TMP/again" 2>&1 &
 	pid=$!
 	sleep 0.5
@@ -244,7 +244,7 @@ t_session_log() {
 	"$RAFT_TOOLS/raftdump" "$RAFT_DIR/g.1.log" >"$TMP/dump"
 	is "$(grep -c "^$s term .* open at " "$TMP/dump")" 1 "what opened the session"
 	is "$(grep -c " session $s.9: one" "$TMP/dump")" 2 "commands of the session in the log"
-	# One of one, so that the log is all there is.
+	# This is the only node, so it must rebuild the session from its own log.
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
 	is "$(raft_log g 1)" one "what was applied"

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# stress.sh - random calls of many processes (progs/stress.c) do the host no harm.
+# stress.sh - random calls from many processes (progs/stress.c) must not harm the machine.
 # STRESS_SEED chooses the calls. STRESS_SECONDS is the minimum time of all phases together.
 # machine: vm
 
-# stress_start I [COMMAND...]: at node I, with the next seed.
+# stress_start I [WRAPPER...]: starts module-stress on node I with the next seed.
 stress_start() {
 	nsenter "--net=/run/netns/n$1" "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
 	stressors+=($!)
@@ -25,14 +25,14 @@ stress_stop() {
 	stressors=()
 }
 
-# stress_phase RESULT...: lasts until calls have had these results, so that no phase tests nothing.
+# stress_phase RESULT...: waits until each RESULT has occurred, to prove that the phase covered it.
 stress_phase() {
 	local result
 	sleep $((${STRESS_SECONDS:-5} / 5))
 	for result; do until_true grep -qxE "$result" "$TMP/results" || fail "no call ends with: $result"; done
 }
 
-# same_term GROUP TERM
+# same_term GROUP TERM: all three nodes must still be in TERM.
 same_term() { local i; for i in 1 2 3; do is "$(raft_get "$1" $i term)" "$2" "the term of $1 at node $i"; done; }
 memory_is_back() { [ "$(kernel_memory)" -le $((before + 16384)) ]; }
 
@@ -43,7 +43,8 @@ t_stress() {
 	cp "$RAFT_TOOLS/module-stress" "$TMP"
 	chmod 666 /dev/raft
 	before=$(kernel_memory)
-	# Two idle groups share the port, so that a file without a name never binds to one of them.
+	# Two idle groups share the port. With only one, a file that names no group could bind to it
+	# by default.
 	export RAFT_ET=$STOCK_ET
 	cluster spectator 3 -s 1M
 	cluster bystander 3 -s 1M
@@ -79,7 +80,7 @@ t_stress() {
 }
 realtime "random calls, forks and kills, with a full log, without a quorum, and at a stop" t_stress
 
-# Each team has at most 32 KiB outstanding.  A batch that is accepted in parts waits once for each.
+# Each team of writers has at most 32 KiB in flight. A batch that is split waits once per part.
 t_stress_fairness() {
 	local kinds=(write batch poll retry uring) teams kind count bytes round i
 	echo "STRESS_SEED=${STRESS_SEED:-1}"

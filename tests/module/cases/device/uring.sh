@@ -4,7 +4,7 @@
 # uring.sh - writes and reads by io_uring, with liburing.
 # machine: vm
 
-# uring_submit I PREFIX COUNT BYTES [MODE]: returns when all are submitted, by process $writer.
+# uring_submit I PREFIX COUNT BYTES [MODE]: starts $writer, and waits until it has submitted.
 uring_submit() {
 	: >"$TMP/uring.err"
 	nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/module-uring" write "${@:2}" >"$TMP/uring" 2>"$TMP/uring.err" &
@@ -12,7 +12,7 @@ uring_submit() {
 	until_true grep -q submitted "$TMP/uring.err" || fail "the submission waits: $(cat "$TMP/uring.err")"
 }
 
-# uring_ends PATTERN: the results, as in "3 ok 1 ENOSPC".
+# uring_ends PATTERN: waits for $writer, whose results must match a PATTERN like "3 ok 1 ENOSPC".
 uring_ends() {
 	local results
 	wait "$writer" || fail "$(cat "$TMP/uring.err")"
@@ -156,7 +156,7 @@ t_uring_orderly_exit() {
 }
 t "io_uring: a program that closes everything and exits leaves its writes queued" t_uring_orderly_exit 2
 
-# A writer that preempts the port's thread stands for many writers on many CPUs.
+# One writer that preempts the port's thread simulates many writers on many CPUs.
 t_uring_retries() {
 	local size thread term
 	# Of two equal logs, the follower's may fill up first. The last write would then time out.

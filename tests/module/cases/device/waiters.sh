@@ -4,13 +4,13 @@
 # waiters.sh - a commit wakes only the threads that it concerns, and no request waits for ever.
 # machine: um
 
-# slept_once PID THREADS: the crowd succeeds. The margin is for page faults.
+# slept_once PID THREADS: PID must succeed with one sleep per thread, plus a margin for page faults.
 slept_once() {
 	all_succeed "$1"
 	[ "$(<"$TMP/sleeps")" -le $(($2 * 3 / 2)) ] || fail "$2 threads slept $(<"$TMP/sleeps") times"
 }
 
-# There are more waiters than the port's thread wakes itself, and no later commit helps out.
+# There are more waiters than the owner thread wakes directly, and no later commit wakes the rest.
 t_waiters_idle() {
 	cluster g 1
 	crowd 1 wait 400 30 >"$TMP/sleeps"

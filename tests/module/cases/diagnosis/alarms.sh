@@ -4,7 +4,7 @@
 # alarms.sh - each fault raises its alarm in raftctl status, raftctl top and alerts.yml.
 # machine: um
 
-# healthy: three nodes with some commands, scraped. $follower does not lead.
+# healthy: starts three nodes, commits some commands, scrapes the metrics, and sets $follower.
 healthy() {
 	cluster g 3
 	follower=$((leader % 3 + 1))
@@ -147,8 +147,7 @@ t_alarm_members() {
 }
 t "a node has another timeout, is removed, or is not added yet" t_alarm_members 4
 
-# node_exporter reports the file's time, so this sample stands in for it. The ten minutes of the
-# first scrape end at 600 seconds.
+# Mock the mtime sample of node_exporter. The first scrape covers ten minutes, so it ends at 600 s.
 t_alarm_metrics_old() {
 	local file
 	file=$(grep -oP 'metrics --file \K\S+' "$TOP/tools/dist/systemd/raft-metrics.service")

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by causes_begin
-# causes.sh - common faults, produced for real at node 3, get the same right diagnosis everywhere.
+# causes.sh - injects common faults on node 3. All tools must give the same, correct diagnosis.
 # machine: um
 
-# causes_begin [SETTING...]: nodes 1 and 2 have a leader.
+# causes_begin [SETTING...]: starts nodes 1 and 2 of three, and waits for a leader.
 causes_begin() {
 	raft_conf g 3 -s 1M "$@"
 	raft_up g 1 2
@@ -56,7 +56,7 @@ t_cause_no_leader() {
 }
 t "a firewall before the first leader; the diagnosis ends with the node" t_cause_no_leader
 
-# Node 2 hears of node 1's entries, but only in messages that could be old.
+# Node 2 learns that node 1 has entries, but only from messages that might be stale.
 t_cause_survivor() {
 	causes_begin
 	raft_level g 1 2
@@ -109,7 +109,7 @@ t_cause_address() {
 	diagnosed "$leader" 3 'OTHER ADDRESS' "$says"
 	ctl "$leader" member address g 3=10.77.0.3:7000
 	healed
-	# A restart at an unknown port, where the leader first takes the node for a copy.
+	# Node 3 restarts on an unknown port, so the leader first mistakes it for a clone.
 	raft_down g 3
 	ns 3 nft 'add table ip wall; add chain ip wall c { type filter hook output priority 0; }; add rule ip wall c udp sport set 7001'
 	ns 3 nft 'add chain ip wall d { type filter hook input priority 0; policy drop; }'

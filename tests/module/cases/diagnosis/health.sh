@@ -30,7 +30,7 @@ t_health() {
 }
 t "health needs a quorum now, and --strict needs every member" t_health
 
-# all_groups: the exit code and the JSON of a check without a name, on machine 1.
+# all_groups: runs raftctl health for all groups of machine 1, and prints the exit code and results.
 all_groups() {
 	on_machine 1 'timeout 5 raftctl health --json' >"$TMP/json" && echo 0 || echo $?
 	python3 -c 'import json, sys

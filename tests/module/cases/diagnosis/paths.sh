@@ -35,7 +35,7 @@ t_no_path() {
 	ctl 1 member demote g 1
 	until_true ctl 1 member promote g 1
 	until_true ctl 1 transfer g 1
-	# The new leader lists node 3 only after a report.
+	# Give node 3 time to report to the new leader, which lists it only then.
 	sleep 2
 	raft_down g 3
 	sleep 15

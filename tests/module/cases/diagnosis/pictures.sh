@@ -1,18 +1,17 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# pictures.sh - five kinds of trouble, as raftctl top names them at the leader, and a
-# recording of them.
+# pictures.sh - raftctl top names five kinds of fault, while raftctl record records them.
 # machine: um
 
-# in_trouble I: what the page at node I has in capital letters, "NODE WORD" for each.
+# in_trouble I: prints "NODE WORD" for each fault (in capitals) that raftctl top shows on node I.
 in_trouble() {
 	ctl "$1" top g --interval 600ms |
 		awk '/^ +[0-9]+  / { n++; word = substr($0, 42, 9); sub(/ +$/, "", word); if (word ~ /[A-Z]/) print $1, word }
 			END { if (n != 3) print n + 0, "nodes" }'
 }
 is_named() { [ "$(in_trouble "$1")" = "$2" ]; }
-# names I "NODE WORD": the page at node I comes to say this, and nothing else.
+# names I "NODE WORD": waits until raftctl top on node I shows exactly these faults.
 names() { until_true is_named "$1" "$2" || fail "not '$2' at node $1: $(ctl "$1" top g)"; }
 
 node_1_leads() { [ "$(raft_leader g 1 2 3)" = 1 ] || { ctl 2 transfer -g g 1 >/dev/null 2>&1 && false; }; }
@@ -31,7 +30,7 @@ t_trouble() {
 	pid=$!
 	until_true grep -qs 'send 1 -> 2' "$TMP/run.html" || fail "nothing is recorded"
 
-	# Long writes with pauses; after one without end it would be silent.
+	# Stall the writes repeatedly. One endless stall would show the node as SILENT instead.
 	hook=$(hooks 3)
 	(while echo "stall 800000000" >"$hook" && ctl 1 propose -g g disk; do sleep 1; done) >/dev/null 2>&1 &
 	slow=$!
@@ -48,7 +47,7 @@ t_trouble() {
 	until_true node_1_leads || fail "node 1 does not lead after the partition"
 	names 1 ""
 
-	# It comes back, and cannot get what it missed.
+	# Node 3 restarts, but its APPENDs are dropped, so it cannot catch up.
 	raft_down g 3
 	names 1 "3 SILENT"
 	ctl 1 propose -g g missed >/dev/null

@@ -35,9 +35,9 @@ t_record_killed() {
 }
 t "a recording that is killed traces no more, and frees its buffer" t_record_killed 1
 
-# recorded REGEX N: the page has at least N such lines.
+# recorded REGEX N: the recording has at least N matching lines.
 recorded() { [ "$(grep -cE "^[0-9.]+ $1" "$TMP/run.html")" -ge "$2" ]; }
-# last_state I: the last line about node I that the page takes its role from.
+# last_state I: prints the last recorded role or stop of node I.
 last_state() { grep -oP "^[0-9.]+ node $1 \K(is \w+|ends|stops itself)" "$TMP/run.html" | tail -n 1; }
 recorded_as() { [ "$(last_state "$1")" = "$2" ]; }
 

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# trouble.sh - what status, sysfs and the kernel log say of a group that is in trouble,
-# although each node does what it should.
+# trouble.sh - how status, sysfs and the kernel log report a group that has a problem although each
+# node works correctly.
 # machine: vm
 
-# refusals I N: node I has refused so many datagrams.
+# refusals I N: node I has rejected at least N datagrams.
 refusals() { [ "$(raft_get g "$1" msgs_bad)" -ge "$2" ]; }
 other_group() { lab_in "$1" cat "/sys/class/raft/g/peers/$2/other_group"; }
 same_group() { [ "$(other_group 1 2)" = 0x0000000000000000 ]; }
@@ -29,7 +29,7 @@ t_other_group() {
 }
 t "two files with different identities are no silent groups" t_other_group
 
-# Node 2 has another group as well, which wants node 1 and does not get it.
+# Node 2 also runs group h, which keeps sending to node 1, where h does not run.
 t_second_group() {
 	local bad
 	cluster g 3
@@ -42,7 +42,7 @@ t_second_group() {
 }
 long "a member with a second group is no mistake" t_second_group
 
-# Their logs are smaller than the leader's, which has room for all.
+# In this case the followers' logs fill up, while the leader's larger log still has room.
 has_room() { [ "$(raft_get g "$1" full)" = no ]; }
 t_full_followers() {
 	local i pid

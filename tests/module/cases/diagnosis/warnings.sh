@@ -4,12 +4,12 @@
 # machine: um
 
 up_fails() { refused 1 . raft_up g 1; }
-# compacted: the running node 1 has its commands in a snapshot only.
+# compacted: takes a snapshot on node 1, which drops all commands from its log.
 compacted() {
 	{ head -c 100K /dev/urandom; echo the-end; } >"$TMP/state"
 	snap 1 --file "$TMP/state" --index "$(ctl 1 propose -g g a)"
 }
-# reload NAME: gives a device the table on stdin.
+# reload NAME: replaces a device-mapper table with the one on stdin.
 reload() { dmsetup load "$1"; dmsetup resume --nolockfs "$1"; }
 
 t_warn_files() {

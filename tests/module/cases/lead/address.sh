@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# address.sh - raftctl lead --address: the gate, and the address's effect on its machine.
+# address.sh - raftctl lead --address: the gate (the packet filter that blocks a floating address
+# when the lease ends), and the address's effect on its machine.
 # machine: vm
 
 # shellcheck source=tests/module/holders.sh

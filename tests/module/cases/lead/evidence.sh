@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# evidence.sh - raftctl lead: "fit" and "running" end when nothing confirms them.
+# evidence.sh - raftctl lead stops reporting "fit" or "running" when it cannot confirm that state.
 # machine: um
 
 # shellcheck source=tests/module/holders.sh

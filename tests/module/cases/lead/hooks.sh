@@ -6,7 +6,7 @@
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
 
-# A hook notes its node, its token, and whether the client reaches the address at its end.
+# Each hook logs its node, its token, and whether the client can ping the address as the hook ends.
 hooked() {
 	cat >"$TMP/hook" <<-END
 		[ ! -e $TMP/\$1.\$NODE ] || . $TMP/\$1.\$NODE

@@ -46,7 +46,7 @@ t_lead_foreign_command() {
 	is "$(raft_log g 1 | sed -n 1p)" 'lead the way' "the first command"
 	touch "$TMP/mended"
 	ctl 1 set g RetainEntries=100
-	# The keeper first sits out its pause.
+	# Allow time for the keeper's restart backoff.
 	RAFT_PATIENCE=120 reports 1 running
 }
 t "another program's command is kept, and restarts slow down further instead" t_lead_foreign_command 1

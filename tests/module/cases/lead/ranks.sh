@@ -127,7 +127,8 @@ t_rank_holder_saw_work() {
 }
 t "a restarted standby is soon tried again if the holder has seen the hook work" t_rank_holder_saw_work 4
 
-# verdicts RESULT...: what the keeper says while its checks have these results, each named by its number.
+# verdicts RESULT...: runs a keeper whose checks exit with these codes. Prints the number of each
+# check, and each change to fit or unfit.
 verdicts() {
 	printf '%s\n' "$@" | cat -n >"$TMP/results"
 	hold 1 --rise 2 --fall 2 --check 'read n result <&5; echo "check $n" >&2; exit $result' 5<"$TMP/results"

@@ -61,7 +61,7 @@ t_lead_differs() {
 }
 t "a node says so if its settings differ from the leader's" t_lead_differs 4
 
-# A stand-in for systemd, which runs the unit raft-lead@g of machine 1.
+# A mock systemctl that starts and stops the unit raft-lead@g of machine 1.
 mock_systemd() {
 	mkdir -p "$TMP/bin"
 	cat >"$TMP/bin/systemctl" <<-END
@@ -76,7 +76,8 @@ mock_systemd() {
 	END
 	chmod +x "$TMP/bin/systemctl"
 }
-# under_systemd COMMANDS: without /proc/1, raftctl takes the machine's network for systemd's.
+# under_systemd COMMANDS: runs them with the mock. Hiding /proc/1 makes raftctl assume that it is in
+# systemd's network namespace.
 under_systemd() {
 	on_machine 1 "mount -n -t tmpfs -o X-mount.mkdir none /run/systemd; mkdir /run/systemd/system
 		mount -n -t tmpfs none /proc/1; PATH=$TMP/bin:\$PATH; $1"

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# service.sh - raftctl lead: a service runs on the node that leads, and never on two. At the end
-# the judge of service.sh reads when and where it ran.
+# service.sh - raftctl lead runs a service on the leader, and never on two nodes at once. The
+# checker in tests/module/service.sh verifies when and where the service ran.
 # machine: um
 
 # shellcheck source=tests/module/service.sh
@@ -11,18 +11,18 @@
 TICKS=$TMP/ticks
 declare -A keeper
 
-# keepers N [OPTION...]: a group with a keeper at each of N nodes; the service has started.
+# keepers N [OPTION...]: starts N nodes with a keeper each, and waits for the service to start.
 keepers() {
 	local i n=$1
 	shift
 	rm -rf /run/raft
-	# Not on each wink of a busy machine another leader.
+	# A long timeout avoids spurious elections on a busy host.
 	RAFT_ET=1s cluster g "$n"
 	for ((i = 1; i <= n; i++)); do keep "$i" "$@"; done
 	starts
 }
 
-# keep I [OPTION...]: a keeper at node I.
+# keep I [OPTION...]: starts a keeper on node I.
 keep() {
 	local i=$1
 	( NODE=$i service_at "$i" --stop 2s "${@:2}" ) 2>>"$TMP/keeper.$i" &
@@ -40,14 +40,14 @@ t_lead() {
 	until_true ctl 2 lead g --status
 	is "$(ctl 2 lead g --status)" "node $at, token $token" "--status"
 	refused 1 "another raftctl lead of node $at runs here" ctl "$at" lead g --stop 1s -- true
-	# It follows the leader, and the next one need not wait: the old one says that it has stopped.
+	# The service follows a transfer without a wait, because the old leader logs a release.
 	first=$at
 	ctl 1 transfer g $((first % 3 + 1)) >/dev/null
 	starts
 	is "$at" $((first % 3 + 1)) "where it runs after a transfer"
 	ctl "$at" tail g --no-follow | grep -B 9 "^lead claim node=$at " | grep -q '^lead release' ||
 		fail "no release before the claim: $(ctl "$at" tail g --no-follow)"
-	# An operator stops it here: the leadership goes to another node.
+	# When an operator stops the keeper, leadership moves to another node.
 	first=$at
 	kill "${keeper[$first]}"
 	kill -KILL "$(pgrep -P "${keeper[$first]}" -x sh)"
@@ -87,8 +87,8 @@ t_lead_command() {
 }
 t "raftctl lead: exit codes, and nothing is left" t_lead_command 1
 
-# Each trouble at the node that has the service; it comes back somewhere, and the old one is gone
-# before.
+# trouble_lead FAULT: injects FAULT on the node that runs the service, waits for the service to
+# start again, and repairs the fault.
 trouble_lead() {
 	local i=$at guard
 	guard=$(guard_of "${keeper[$i]}")
@@ -123,7 +123,7 @@ t_lead_trouble() {
 }
 realtime "raftctl lead: never two, whatever is cut off, frozen or killed" t_lead_trouble
 
-# Nobody is left to stop the service. The judge must see that two run.
+# With keeper and guard frozen, nothing stops the service. The checker must detect two instances.
 t_lead_two() {
 	local i guard
 	keepers 3
@@ -141,7 +141,7 @@ export TICK_MS=50
 
 said() { until_true grep -q "$2" "$TMP/keeper.$1" || fail "node $1 does not say '$2': $(tail "$TMP/keeper.$1")"; }
 
-# As systemd kills a unit that does not stop.
+# Kills the service, guard and keeper together, as systemd does to a unit that does not stop.
 t_lead_killed() {
 	local first
 	keepers 3
@@ -215,7 +215,7 @@ t_lead_notify() {
 }
 t "raftctl lead: systemd is told the state; a command has time to pass its check" t_lead_notify 1
 
-# As pam_systemd does with su.
+# Moves the service's process out of its cgroup, as pam_systemd does for su.
 escape() { pgrep -xf "$RAFT_TOOLS/module-ticker $TICKS $at" >/sys/fs/cgroup/cgroup.procs; }
 
 t_lead_escape() {

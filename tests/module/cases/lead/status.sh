@@ -155,7 +155,7 @@ t_stopped_group() {
 	ctl() { on "$@"; }
 	alert_fires 1 RaftGroupDown group=g
 	alert_fires 1 RaftGroupStopped group=g node=1
-	# As an older raftctl reports a stopped group.
+	# Mimic an older raftctl, which lacks these two metrics.
 	ctl() { on "$@" | grep -v 'raft_group_up\|raft_configured_groups'; }
 	alert_fires 1 RaftNoGroups
 }

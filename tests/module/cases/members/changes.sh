@@ -1,13 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# changes.sh - a group that changes while it runs: nodes come and go, the leadership is
-# handed over, settings are others; and reads that see all that was acknowledged.
+# changes.sh - membership changes, leadership transfers, changed settings and read barriers.
 # machine: um
 
 export RAFT_ET=$STOCK_ET
 
-# peers I LIST: the directories of sysfs at node I, in time.
+# peers I LIST: waits until sysfs on node I lists exactly these peers.
 peers_now() { [ "$(lab_in "$1" ls /sys/class/raft/g/peers | sort -n | xargs)" = "$2" ]; }
 peers() { until_true peers_now "$@" || fail "peers of node $1: $(lab_in "$1" ls /sys/class/raft/g/peers)"; }
 
@@ -55,16 +54,16 @@ t_remove() {
 	refused 1 'not a member' ctl "$gone" read -g g
 	is "$(ctl "$gone" tail -g g --no-follow | grep -c old)" 20 "commands that it still has"
 	peers "$leader" "$(others 4 "$gone" | xargs)"
-	# It stays quiet: no election, and nobody's term moves.
+	# The removed node must not campaign or raise the term.
 	old=$(raft_get g "$leader" term)
 	sleep 2
 	is "$(raft_get g "$leader" term)" "$old" "term"
 	is "$(raft_get g "$gone" role)" follower "role of the removed node"
-	# After a restart too, from what its log says.
+	# After a restart, the node knows from its log that it was removed.
 	raft_down g "$gone"
 	raft_up g "$gone"
 	is "$(raft_get g "$gone" removed)" yes "removed, after a restart"
-	# And it may come back.
+	# A removed node can be added again.
 	member "$leader" add "$(where "$gone")" >/dev/null
 	is "$(raft_get g "$gone" member)" yes "the node that came back is a member"
 	same_logs g 1 2 3 4
@@ -88,14 +87,14 @@ t_remove_leader() {
 }
 t "a leader that removes itself leaves a working group" t_remove_leader
 
-# Node 5 is off while node 1 moves, and later hears only of a leader at an address that it lacks.
+# Node 5 is down while node 1 changes its address, and must then follow node 1 at the new address.
 t_leader_moved() {
 	cluster g 5
 	ctl "$leader" transfer -g g 2 >/dev/null 2>&1 || :
 	lines before 5 | propose g 2 -q
 	same_logs g 1 2 3 4 5
 	raft_down g 1 5
-	# Its parts come only when they are asked for.
+	# This command is so large that the receiver has to request its fragments.
 	head -c 200K /dev/zero | tr '\0' x | ctl 2 propose -g g --stdin >/dev/null
 	member 2 address 1=10.77.0.1:7777 >/dev/null
 	sed -i "s/^Address = 10.77.0.1:7000/Address = 10.77.0.1:7777/" "$RAFT_DIR/g.conf"
@@ -103,7 +102,7 @@ t_leader_moved() {
 	lines moved 20 | propose g 2 -q
 	same_logs g 1 2 3 4
 	ctl 2 transfer -g g 1 >/dev/null
-	# Only the file of the node that moves is changed.
+	# Node 5 starts with the old file, because only the moved node's file gets edited.
 	sed -i "s/^Address = 10.77.0.1:7777/Address = 10.77.0.1:7000/" "$RAFT_DIR/g.conf"
 	raft_up g 5
 	same_logs g 1 2 3 4 5
@@ -147,7 +146,7 @@ t_transfer() {
 	term=$(raft_get g "$to" term)
 	is "$(ctl "$2" transfer -g g "$to")" "$to" "leader after a transfer to the leader"
 	is "$(raft_get g "$to" term)" "$term" "term after a transfer to the leader"
-	# From a node that does not lead, to any.
+	# Request a transfer on a follower, without naming a target.
 	old=$to
 	to=$(ctl "$2" transfer -g g)
 	[ "$to" != "$old" ] || fail "the best is who led already"
@@ -171,7 +170,7 @@ t_barrier() {
 			[ "$(ctl "$i" read -g g --lease)" -ge "$index" ] || fail "lease at $i below $index"
 		done
 	done
-	# 200 at each node at once; where an answer takes its time they go together.
+	# Start 200 readers on each node. The delay makes them share rounds.
 	ns "$leader" tc qdisc add dev eth0 root netem delay 40ms
 	index=$(ctl "$leader" propose -g g many)
 	rounds=$(raft_get g "$leader" read_rounds)
@@ -216,7 +215,7 @@ t_barrier_removed() {
 	cluster g 3
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
-	# It hears its leader, who does not hear it.
+	# The follower receives from the leader, but cannot send.
 	ns "$1" tc qdisc add dev eth0 root netem loss 100%
 	for i in 1 2 3; do
 		( exec nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/raftctl" read -g g \
@@ -240,7 +239,7 @@ t_barrier_minority() {
 	set -- $(others 3 "$leader")
 	raft_down g "$@"
 	refused 5 'timed out' ctl "$leader" read -g g --timeout 500ms
-	# Its lease ends by itself.
+	# The lease must expire without a quorum.
 	until_true no_lease "$leader" || fail "a leader without a majority answers by lease"
 	raft_up g "$1"
 	raft_wait_leader g "$leader" "$1" >/dev/null
@@ -274,7 +273,7 @@ t_set() {
 	lines set 50 | propose g 2 -q
 	same_logs g 1 2 3
 	once 50 set
-	# Others fail over as before, whatever the settings of one of them.
+	# Failover still works although one node has different settings.
 	leader=$(raft_wait_leader g 1 2 3)
 	raft_down g "$leader"
 	# shellcheck disable=SC2046
@@ -282,7 +281,7 @@ t_set() {
 }
 t "settings change while it runs" t_set
 
-# Everything that may wait, at a node that cannot answer, and then it stops.
+# Stops a node without a quorum while every kind of request is blocked on it. All must fail.
 t_waiters_end() {
 	local k i pids
 	cluster g 3

@@ -7,11 +7,11 @@
 
 export RAFT_ET=$STOCK_ET
 
-# kinds NAME I: "1 voter,2 voter,4 learner," as node I sees it.
+# kinds NAME I: prints node I's member list, such as "1 voter,2 voter,4 learner,".
 kinds() { ctl "$2" member list "$1" | awk '{ printf "%s %s,", $1, $2 }'; }
 see() { [ "$(kinds "$1" "$2")" = "$3" ]; }
 
-# all_see NAME KINDS I...: sooner or later each of I... does.
+# all_see NAME KINDS I...: waits until each of these nodes has the member list KINDS.
 all_see() {
 	local name=$1 kinds=$2 i
 	shift 2
@@ -21,20 +21,20 @@ all_see() {
 	done
 }
 
-# A machine that is busy may change its leader at any time, and a new one refuses what
-# members ask for a moment. What such a refusal says nothing about is asked again.
+# On a busy host the leader may change at any time, and a new leader briefly refuses membership
+# changes. attempt fails only on such transient errors, so that callers retry them.
 rc=0
 attempt() {
 	rc=0
 	"$@" >"$TMP/out" 2>"$TMP/err" || rc=$?
 	! grep -qE 'for now|no leader is known|lost with its leader|another node leads' "$TMP/err"
 }
-# do_it CMD...: it works, at the latest then; its stdout.
+# do_it CMD...: retries CMD on transient errors. CMD must then succeed, and its stdout is printed.
 do_it() {
 	until_true attempt "$@" && [ $rc = 0 ] || fail "$*: exit code $rc, $(cat "$TMP/err")"
 	cat "$TMP/out"
 }
-# denied CODE REGEX CMD...: as refused.
+# denied CODE REGEX CMD...: like the function refused, but retries on transient errors.
 denied() {
 	local code=$1 regex=$2
 	shift 2
@@ -42,7 +42,7 @@ denied() {
 		fail "$*: exit code $rc, $(cat "$TMP/err")"
 }
 
-# steady NAME N: from now on nobody of 1 to N stands for election by himself.
+# steady NAME N: gives nodes 1 to N an election timeout so long that none of them campaigns.
 steady() {
 	local i
 	for i in $(seq "$2"); do ctl "$i" set -g "$1" ElectionTimeout=20m Heartbeat=100ms; done
@@ -50,7 +50,7 @@ steady() {
 	leader=$(raft_wait_leader "$1" $(seq "$2"))
 }
 
-# blank_node NAME I [KEY=VALUE...]: the file of a node that is not a member, in $RAFT_DIR/NAME.I/.
+# blank_node NAME I [KEY=VALUE...]: writes a non-member's configuration into $RAFT_DIR/NAME.I/.
 blank_node() {
 	local name=$1 i=$2 kv
 	shift 2
@@ -67,9 +67,9 @@ blank_up() {
 }
 
 at() { echo "10.77.0.$1:7000"; }
-# field NAME I FIELD VALUE: it is so at node I, for until_true.
+# field NAME I FIELD VALUE: succeeds if FIELD equals VALUE on node I.
 field() { [ "$(raft_get "$1" "$2" "$3")" = "$4" ]; }
-# peer_field NAME I PEER N VALUE: column N of dump's line of PEER at node I.
+# peer_field NAME I PEER N VALUE: succeeds if node I's raftctl dump has VALUE in column N of PEER.
 peer_field() { [ "$(ctl "$2" dump "$1" | awk -F '\t' -v p="$3" -v n="$4" '$1 == "peer" && $3 == p { print $n }')" = "$5" ]; }
 
 t_ctl_add_remove() {
@@ -106,7 +106,7 @@ t_ctl_add_remove() {
 	ctl 1 propose -g g after >/dev/null
 	same_logs g 1 2 3
 	is "$(tail -n 2 "$TMP/log" | tr '\n' ,)" "from-4,after," "the end of the log"
-	# What the kernel wrote, read by raftdump.
+	# raftdump must decode the configuration entries that the kernel wrote.
 	raft_down g 1 2 3
 	"$RAFT_TOOLS/raftdump" "$RAFT_DIR/g.1.log" >"$TMP/dump"
 	grep -q "^$index term .* config at .*: 1=$(at 1) voter, .*, 4=$(at 4) voter$" "$TMP/dump" ||
@@ -179,7 +179,7 @@ t_ctl_given_up() {
 	denied 1 'given up: the new node did not catch up' \
 		ctl 2 member add -g g "4=$(at 4)" --timeout 300s
 	all_see g "1 voter,2 voter,3 voter," 1 2 3
-	# Every member knows who, why and since when, and after a restart too.
+	# Every member reports which node was given up and why, even after a restart.
 	raft_level g 1 2 3
 	raft_down g 3
 	raft_up g 3
@@ -214,7 +214,7 @@ t_ctl_address() {
 }
 t "raftctl member address: a node moves" t_ctl_address
 
-# The other node hears of it, or not: who gives up cannot know.
+# After the timeout, the leader cannot know whether the target received the transfer request.
 t_ctl_transfer_open() {
 	local i target
 	cluster g 3
@@ -234,13 +234,13 @@ t_ctl_down_transfers() {
 	read -ra rest <<<"$(others 3 "$leader")"
 	ctl "$leader" down g 2>"$TMP/err"
 	[ ! -s "$TMP/err" ] || fail "down said: $(cat "$TMP/err")"
-	# Nobody stands for election by himself: it was handed over.
+	# No election timeout can expire here, so a new leader proves the transfer.
 	leader=$(raft_wait_leader g "${rest[@]}")
-	# Without the other one nobody can take over: it says so, and stops all the same.
+	# If no node can take over, raftctl down warns and stops anyway.
 	ctl "$(printf '%s\n' "${rest[@]}" | grep -vx "$leader")" down g --no-transfer
 	ctl "$leader" down g 2>"$TMP/err"
 	grep -q 'no other node took over' "$TMP/err" || fail "down said: $(cat "$TMP/err")"
-	# As if they had been off for longer than the twenty minutes that they promised.
+	# --fresh skips the twenty minutes for which the nodes promised not to vote.
 	for i in 1 2 3; do ctl "$i" up "$RAFT_DIR/g.conf" --node "$i" --fresh; done
 	leader=$(raft_wait_leader g 1 2 3)
 	ctl "$leader" stop g --no-transfer
@@ -299,7 +299,7 @@ t_ctl_set() {
 	cp "$RAFT_DIR/shown.conf" "$RAFT_DIR/s/g.conf"
 	ctl 1 sync "$RAFT_DIR/s/g.conf" >"$TMP/sync"
 	is "$(cat "$TMP/sync")" "" "what differs from showconf"
-	# The file that it was started with has other values, or none: those count again.
+	# A sync with the original file restores its values, and the defaults for the rest.
 	ctl 1 sync "$RAFT_DIR/g.conf" >"$TMP/sync"
 	grep -qx 'PreVote = on' "$TMP/sync" || fail "sync said: $(cat "$TMP/sync")"
 	grep -qx 'MaxBatch = 64' "$TMP/sync" || fail "sync said: $(cat "$TMP/sync")"
@@ -336,7 +336,7 @@ t_ctl_events() {
 }
 t "raftctl events tells of members" t_ctl_events 4
 
-# join I VIA [OPTION...]: node I, from its file, by the address of a member.
+# join I VIA [OPTION...]: node I joins through member VIA.
 join() { local i=$1 via=$2; shift 2; ctl "$i" join "$RAFT_DIR/g.$i/g.conf" "$(at "$via")" "$@"; }
 
 t_ctl_join() {
@@ -351,17 +351,17 @@ t_ctl_join() {
 	blank_node g 4
 	refused 2 'ADDRESS:PORT of a member' ctl 4 join "$RAFT_DIR/g.4/g.conf"
 	refused 2 'expected HOST' ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.1
-	# One follower is all that it knows, and that one passes it on.
+	# Node 4 knows only one follower, which forwards the request to the leader.
 	ctl 4 join "$RAFT_DIR/g.4/g.conf" "$(at "$follower")" --timeout 300s 2>"$TMP/join" ||
 		fail "join: $(cat "$TMP/join")"
 	is "$(raft_get g 4 member)" yes "node 4 is a member when join returns"
 	all_see g "1 voter,2 voter,3 voter,4 voter," 1 2 3 4
 	klog_has "g: node 4 at 10.77.0.4:7000 asks to be let in" || fail "the kernel log does not say who asks"
-	# It counts: three of four without another.
+	# With a follower down, the quorum of three needs the new voter.
 	raft_down g "$follower"
 	ctl 4 propose -g g from-4 --timeout 100s >/dev/null
 	raft_up g "$follower"
-	# Again: nothing to do. By the leader itself, as a learner, through lost datagrams.
+	# A repeated join is a no-op. Then a learner joins through the leader, over a lossy link.
 	join 4 "$leader" --timeout 10s
 	blank_node g 5
 	ns 5 tc qdisc add dev eth0 root netem loss 40% || echo "no netem here"
@@ -370,7 +370,7 @@ t_ctl_join() {
 	all_see g "1 voter,2 voter,3 voter,4 voter,5 learner," 1 2 3 4 5
 	refused 1 'a learner already' join 5 4 --timeout 10s
 	same_logs g 1 2 3 4 5
-	# Its file has no [Peer], and its log says who the members are.
+	# Node 4's file has no [Peer], so a restart must take the members from the log.
 	raft_down g 4
 	ctl 4 up "$RAFT_DIR/g.4/g.conf"
 	ctl 4 propose -g g again >/dev/null
@@ -378,31 +378,31 @@ t_ctl_join() {
 }
 t "raftctl join, by a follower's address" t_ctl_join 5
 
-# Who may not join, and what it is told.
+# Each refused join must report its cause.
 t_ctl_join_refused() {
 	local aborts
 	cluster g 3
 	steady g 3
-	# Nobody there.
+	# No node listens on that port.
 	blank_node g 4
 	refused 5 'no answer from 10.77.0.3:7001' \
 		ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.0.3:7001 --timeout 2s
-	# Of another group, which says so in the kernel log of the member.
+	# The node has another group id. The member reports that in the kernel log.
 	blank_node g 5 Id=0x1234
 	refused 5 'no answer from .* no member of group 0x0000000000001234' join 5 1 --timeout 2s
 	klog_has 'node 5 at 10.77.0.5:7000 asks to be let into group 0x0000000000001234, which is not here' ||
 		fail "the kernel log does not say who asks for a group that is not here"
-	# By one that is no member itself.
+	# The contacted node is not a member itself.
 	raft_down g 5
 	rm "$RAFT_DIR/g.5.log"
 	blank_node g 5
 	refused 1 'not a member itself' join 5 4 --timeout 10s
-	# By one that lets nobody in.
+	# The contacted member has joins disabled.
 	ctl 1 set -g g Join=off
 	refused 1 'lets nobody in \(Join = off\)' join 4 1 --timeout 10s
 	is "$(kinds g 1)" "1 voter,2 voter,3 voter," "members"
 	ctl 1 set -g g Join=on
-	# The id of another, whether that one is asked or not.
+	# The node uses member 3's id. Both member 3 and another member must refuse it.
 	raft_down g 5
 	blank_node g 5
 	sed -i 's/^Node = 5/Node = 3/' "$RAFT_DIR/g.5/g.conf"
@@ -410,7 +410,7 @@ t_ctl_join_refused() {
 	refused 1 'another node has this id' join 5 3 --timeout 20s
 	is "$(kinds g 1)" "1 voter,2 voter,3 voter," "members"
 	raft_down g 5
-	# While another change is under way it waits, and says so.
+	# A join waits for a pending membership change, and reports why it waits.
 	ctl 1 member add -g g 6=10.77.0.6:7000 >/dev/null 2>&1 &
 	until_true see g 2 "1 voter,2 voter,3 voter,6 joining," || fail "$(kinds g 2)"
 	refused 5 'node 2 says: refused: another change' join 4 2 --timeout 3s
@@ -419,7 +419,7 @@ t_ctl_join_refused() {
 	join 4 2 --timeout 300s 2>/dev/null
 	wait $aborts || fail "the other change is not taken back"
 	all_see g "1 voter,2 voter,3 voter,4 voter," 1 2 3 4
-	# Who was removed does not come back with its log.
+	# A removed node cannot rejoin with its old log.
 	do_it ctl 1 member remove -g g 4 >/dev/null
 	until_true field g 4 removed yes || fail "node 4 is not told that it was removed"
 	refused 1 'was removed; to come back it needs a new log' join 4 1 --timeout 10s
@@ -428,7 +428,7 @@ t_ctl_join_refused() {
 }
 t "raftctl join is refused with words" t_ctl_join_refused 5
 
-# The member that was asked misses the change, and gets a snapshot with a later one.
+# The contacted member misses the join's entry, and gets a snapshot with a later configuration.
 t_ctl_join_in_snapshot() {
 	local via hook pid index
 	cluster g 3
@@ -469,7 +469,7 @@ t_ctl_listen() {
 }
 t "showconf of a blank node" t_ctl_listen 1
 
-# warned I TEXT: its status says so.
+# warned I TEXT: node I's status warns of differing election timeouts, with TEXT.
 warned() { ctl "$1" status g | grep -qE "WARNING  election timeouts differ: $2"; }
 quiet() { ctl "$1" status g >"$TMP/page" && ! grep -q WARNING "$TMP/page"; }
 
@@ -494,7 +494,7 @@ t_ctl_timeouts() {
 }
 t "election timeouts that differ are shown" t_ctl_timeouts
 
-# recover_files NAME I: what raftctl recover made takes the place of what was there.
+# recover_node NAME I: runs raftctl recover, and saves the new configuration in $RAFT_DIR/new.I.
 recover_node() {
 	local name=$1 i=$2
 	mkdir -p "$RAFT_DIR/new.$i"
@@ -514,7 +514,7 @@ t_ctl_recover() {
 	recover_node g 1
 	cksum "$RAFT_DIR/g.1.log" | cmp - "$TMP/before" || fail "the old log has changed"
 	"$RAFT_TOOLS/raftdump" --check "$RAFT_DIR/g.1.log.recovered" >/dev/null
-	# An old member that lives after all is not heard, nor does it hear.
+	# If old members return after all, they and the recovered group must ignore each other.
 	raft_up g 2 3
 	ctl 1 up "$RAFT_DIR/new.1/g.conf"
 	is "$(ctl 1 wait-leader g)" 1 leader
@@ -551,7 +551,7 @@ t_ctl_recover_device() {
 }
 t "raftctl recover makes no file beside a device" t_ctl_recover_device
 
-# The members are not in the log yet.  Alone in its file, node 1 would lead a second history.
+# The log has no configuration entry yet. Listed alone in its file, node 1 would cause split brain.
 t_ctl_peers_edited() {
 	cluster g 3
 	lines kept 5 | propose g 1 -q
@@ -564,7 +564,7 @@ t_ctl_peers_edited() {
 	refused 1 'began with other \[Peer\]' raft_up g 1
 	raft_conf g 3
 	raft_up g 1
-	# From the first change on the log counts, and the file does no harm.
+	# After the first membership change, the log overrides the file.
 	do_it ctl 1 member remove -g g 3 >/dev/null
 	raft_level g 1 2
 	raft_down g 1
@@ -574,7 +574,7 @@ t_ctl_peers_edited() {
 }
 t "a node refuses a file from which members were deleted" t_ctl_peers_edited
 
-# The same while the first change is in the log of node 1 alone.  The others overrule it.
+# The file is edited while only node 1 has the first membership change, which is then truncated.
 t_ctl_peers_overruled() {
 	local others
 	cluster g 3
@@ -595,7 +595,7 @@ t_ctl_peers_overruled() {
 }
 t "... and does not fall back on them" t_ctl_peers_overruled
 
-# The same with a log that was cut: the snapshot comes along, and a damaged one does not.
+# Recovery of a compacted log copies the snapshot too, and refuses a damaged snapshot.
 t_ctl_recover_cut() {
 	local n at rot
 	cluster g 3
@@ -627,7 +627,7 @@ t_ctl_recover_cut() {
 	ctl 1 snapshot g --save - 2>/dev/null | cmp - "$TMP/state" || fail "another state"
 	ctl 1 tail -g g --no-follow --from $((at + 1)) | grep . >"$TMP/log"
 	is "$(cat "$TMP/log")" "$(lines kept 20; echo new-1)" "the log behind the snapshot"
-	# Who joins gets the snapshot and what follows.
+	# A new member receives the snapshot and the later entries.
 	n=$(sed -n 's/^Id = \(0x.*\)/\1/p' "$RAFT_DIR/new.1/g.conf")
 	rm "$RAFT_DIR"/g.2.*
 	blank_up g 2 "Id=$n"
@@ -642,8 +642,8 @@ t_ctl_recover_cut() {
 }
 t "raftctl recover: a log that was cut, with its snapshot" t_ctl_recover_cut
 
-# A node whose log is damaged at its end starts with the rest, at each boot. It knows that it
-# lacks something, until somebody says that it has to do.
+# A node whose log has a damaged tail starts with the intact part. It remembers the loss across
+# restarts, and recovery is refused until the operator passes --lost-nothing.
 t_ctl_recover_damaged() {
 	local from
 	cluster g 3

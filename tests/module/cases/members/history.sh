@@ -147,7 +147,7 @@ t_history_clone() {
 }
 t "a copy of the cluster at other addresses is ignored, and reported" t_history_clone 6
 
-# The copy takes the original's address for a while, so the others rightly believe it.
+# The clone temporarily takes the original's address, so the other nodes accept it.
 t_history_superseded() {
 	small_cluster
 	lead_at 1

@@ -12,9 +12,9 @@ RENUMBERED='1=10.88.0.1 2=10.88.0.2 3=10.88.0.3'
 # readdress I ADDRESS...: replaces the IPv4 addresses of machine I.
 readdress() { { echo 'addr flush dev eth0'; printf 'addr add %s/24 dev eth0\n' "${@:2}"; } | ip -4 -n "n$1" -batch -; }
 new_subnet() { local i; for i; do readdress "$i" "10.88.0.$i"; done; }
-# renumber 'ID=ADDRESS...' I...
+# renumber 'ID=ADDRESS...' I...: runs raftctl renumber on each of these machines.
 renumber() { local i; for i in "${@:2}"; do on_machine "$i" "set -f; exec raftctl renumber g $1" || return; done; }
-# peer_files N: a group without a key from one hand-written file, which has no Node.
+# peer_files N: starts N nodes without a key, from one shared file that has no Node setting.
 peer_files() {
 	local i
 	RAFT_LOG=/var/lib/raft/g.log raft_conf g "$1" -s 1M
@@ -144,7 +144,7 @@ t_renumber_wrong() {
 	refused 1 'knows no member 4' renumber 4=10.77.0.9 1
 	refused 1 'does not have the address' renumber 1=10.77.0.9 1
 	refused 2 loopback renumber 1=127.0.0.1 1
-	# A mistyped id names a learner that is down. It never speaks unasked.
+	# A mistyped id names a learner that is down. A learner sends nothing until it is contacted.
 	stop 3
 	renumber 3=10.77.0.9 1
 	sleep 5

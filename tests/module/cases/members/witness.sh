@@ -1,11 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# witness.sh - a voter without the commands, for the third site with a small disk. With
-# the words of members/changes.sh.
+# witness.sh - witnesses: voters that store no commands, for a third site with a small disk.
 # machine: um
 
-# witness_conf NAME I: node I of a group that was described is one, with a small log.
+# witness_conf NAME I: marks node I as a witness, and copies the file to small/, with a 1 MiB log.
 witness_conf() {
 	sed "/^Id = $2\$/a Witness = yes" -i "$RAFT_DIR/$1.conf"
 	sed 's/^LogSize = .*/LogSize = 1M/' "$RAFT_DIR/$1.conf" >"$RAFT_DIR/$1.small"
@@ -13,7 +12,7 @@ witness_conf() {
 	mv "$RAFT_DIR/$1.small" "$RAFT_DIR/small/$1.conf"
 }
 
-# big NAME I N: N commands of 50 KB, each begins with SECRET.
+# big NAME I N: proposes N commands of 50 KB, each beginning with SECRET.
 big() {
 	local k
 	for ((k = 0; k < $3; k++)); do
@@ -30,7 +29,7 @@ t_witness() {
 	shows 3 role witness
 	is "$(lab_in 1 cat /sys/class/raft/g/peers/3/flags)" witness "flags of node 3"
 	is "$(ctl 1 member list g | awk '$1 == 3 { print $2 }')" witness "kind of node 3"
-	# More than its log could hold.
+	# Propose more data than the witness's log could hold.
 	big g 1 40
 	ctl 3 propose -g g at-the-witness >/dev/null
 	raft_level g 1 2 3
@@ -68,7 +67,7 @@ t_witness_counts() {
 	leader=$(raft_wait_leader g 1 2 3)
 	[ "$leader" != 3 ] || fail "a witness leads"
 	lines a 20 | propose g 1 -q
-	# With the leader alone it is a majority; and both come back from their logs.
+	# The witness and one full voter form a quorum, also after both restart.
 	raft_down g 1
 	leader=$(raft_wait_leader g 2 3)
 	is "$leader" 2 "leader"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# addresses.sh - where datagrams come from, and sockets that cannot be had at once.
+# addresses.sh - the source addresses of datagrams, and ports that are temporarily in use.
 # machine: vm
 
 # Each node has a temporary address beside its own, which the kernel prefers for programs.
@@ -36,7 +36,7 @@ t_speaks_elsewhere() {
 }
 t "a member that has another address now: it is said, and can be set" t_speaks_elsewhere
 
-# Answers to its new address would keep a leader in office that no proposal reaches.
+# Replies to its new address would keep the leader in office, although no proposal can reach it.
 t_leader_elsewhere() {
 	local other
 	cluster g 3
@@ -50,7 +50,7 @@ t_leader_elsewhere() {
 }
 t "a leader that has another address now is replaced" t_leader_elsewhere
 
-# Each election would cost an entry, until the logs are full.
+# If the node could win, each election would append an entry until the logs are full.
 t_candidate_elsewhere() {
 	local term
 	cluster g 2
@@ -64,7 +64,7 @@ t_candidate_elsewhere() {
 }
 t "a node that has another address now wins no elections" t_candidate_elsewhere
 
-# The group has IPv4 addresses only until a member with another one comes.
+# The group needs no IPv6 socket until an IPv6 member is added. By then, the port is in use.
 t_taken() {
 	local pid take='import signal, socket
 s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)

@@ -12,7 +12,7 @@ cipher_cluster() {
 }
 
 has_cipher() { ctl "$1" status g | grep -E "^  cipher +$2 with node .*$3" >/dev/null; }
-# uses_cipher I CIPHER PEER
+# uses_cipher I CIPHER PEER: waits until node I uses CIPHER with PEER.
 uses_cipher() { until_true has_cipher "$@" || fail "not $2: $(ctl "$1" status g)"; }
 
 # Long bursts have datagrams that cross a page of the receive buffer.
@@ -30,7 +30,8 @@ t_cipher() {
 }
 t "nodes choose AES-GCM, and OpenSSL opens their datagrams" t_cipher 2
 
-# restart_with_gcm I Y|N: without PreVote, a follower that hears no leader causes an election.
+# restart_with_gcm I Y|N: restarts node I with or without AES-GCM. PreVote is turned off, so that
+# any loss of contact with the leader shows as an election.
 restart_with_gcm() {
 	echo "$2" >/sys/module/raft/parameters/aes_gcm
 	raft_down g "$1"
@@ -48,7 +49,7 @@ t_cipher_downgrade() {
 	uses_cipher "$leader" XChaCha20-Poly1305 $follower
 	uses_cipher "$leader" AES-256-GCM $((follower % 3 + 1))
 	is "$(raft_get g $follower keys_refused)" 0 "datagrams with a wrong key"
-	# The leader has made its offer, and keeps it although new keys bring no transforms.
+	# The leader has offered AES-GCM, and must keep it even if keys change with aes_gcm=N.
 	"$RAFT_TOOLS/raftctl" genkey >>"$TMP/key"
 	ctl "$leader" sync "$RAFT_DIR/g.conf"
 	restart_with_gcm $follower Y

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# keys.sh - groups with a key: who has it belongs to them, it changes under load, and
-# nobody gets it back.
+# keys.sh - only nodes with the group's key take part, the key can be rotated under load, and the
+# kernel never reveals it.
 # machine: um
 
-# keys_conf [raft_conf's words]: group g, in which each node has a file of keys of its own. A stall
-# of the host must not cause an election.
+# keys_conf [raft_conf's arguments]: configures group g with one key file per node. The timeout is
+# long, so that a stall of the host causes no election.
 keys_conf() { RAFT_ET=${KEYS_ET:-2s} raft_conf g 3 "$@" "Keys=$RAFT_DIR/%g.%n.key"; }
-# keys I WORD...: that of node I has these: "none", or a name, which stands for one key.
+# keys I WORD...: writes node I's key file. Each WORD is "none" or the name of a generated key.
 keys() {
 	local i=$1 word
 	shift
@@ -19,7 +19,7 @@ keys() {
 	done >"$RAFT_DIR/g.$i.key"
 	chmod 600 "$RAFT_DIR/g.$i.key"
 }
-# keys_step "I..." WORD...: these nodes, in this order, change to these keys while they run.
+# keys_step "I..." WORD...: switches these running nodes to these keys, in the given order.
 keys_step() {
 	local i
 	for i in $1; do
@@ -27,16 +27,16 @@ keys_step() {
 		ctl "$i" sync "$RAFT_DIR/g.conf" >>"$TMP/sync" || fail "node $i does not take the keys ${*:2}"
 	done
 }
-# keys_up WORD...: the group runs, and all nodes have these keys.
+# keys_up WORD...: starts all three nodes with these keys.
 keys_up() {
 	local i
 	for i in 1 2 3; do keys $i "$@"; done
 	raft_up g 1 2 3
 	leader=$(raft_wait_leader g 1 2 3)
 }
-# sends I J ID: node I has heard node J with this key last.
+# sends I J ID: the last datagram that node I got from node J used the key ID.
 sends() { ctl "$1" show g | grep -qE "^  peer: id=$2 .* key=$3\$"; }
-# heard NAME I...: these nodes have heard their leader since now, with the key that it has.
+# heard NAME I...: runs a read barrier, so that these nodes see the leader's current key.
 heard() { local i; for i in "${@:2}"; do ctl "$i" read "$1" >/dev/null; done; }
 first_key() { raft_get g "$1" keys | cut -d ' ' -f 1; }
 
@@ -79,8 +79,8 @@ t_keys_none() {
 }
 t "a group without a key says so" t_keys_none
 
-# To a key from none, and then to another one. In each round a follower is off while the others
-# change, and begins with the keys of the next step.
+# Enables a key, and then rotates it. In each round, one follower is down during a step, and
+# restarts with the new keys.
 t_keys_change() {
 	local old new term off on k pid
 	keys_conf -s 64M
@@ -123,7 +123,7 @@ t_keys_change() {
 }
 long "a key is switched on and changed under load, and no leader is lost" t_keys_change
 
-# The leader ends in the middle of each step, when only one of the others has taken it.
+# The leader stops in each step of a key rotation, when only one follower has the new keys.
 t_keys_change_leader() {
 	local KEYS_ET=1s step old
 	keys_conf
@@ -190,7 +190,7 @@ t_keys_early() {
 	keys_step "1 2 3" none a
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
-	# Node $2 is forgotten.
+	# The operator forgets to update node $2.
 	keys_step "$1 $leader" a none
 	id=$(first_key "$leader")
 	until_true sends "$leader" "$1" "$id" || fail "node $1 does not use the key: $(ctl "$leader" status g)"
@@ -210,7 +210,7 @@ t_keys_early() {
 }
 t "a key is not dropped while a member needs it" t_keys_early
 
-# newcomer: the file of node 4, which is to join.
+# newcomer: writes the configuration of node 4, which will join.
 newcomer() {
 	mkdir "$TMP/4"
 	printf '[Group]\nNode = 4\nListen = 10.77.0.4:7000\nLogSize = 8M\nLog = %s\nKeys = %s\n' \
@@ -233,7 +233,7 @@ t_keys_join() {
 }
 t "only who has the key can join" t_keys_join 4
 
-# taken ID: node 4 asks the leader with the id of a member.
+# taken ID: node 4 tries to join with an existing member's id, and must be refused.
 taken() {
 	refused 1 'another node has this id' ctl 4 join "$TMP/4/g.conf" "10.77.0.$leader:7000" \
 		--node "$1" --log "$TMP/$1.log" --timeout 10s
@@ -246,7 +246,7 @@ t_keys_join_taken() {
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
 	taken "$1"
-	# The member that has the id is needed now.
+	# The quorum now depends on the member whose id was claimed.
 	raft_down g "$2"
 	lines needed 5 | propose g "$leader" -q --timeout 10s
 	same_logs g "$leader" "$1"
@@ -262,8 +262,8 @@ keys_fourth_joins() {
 	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000
 }
 
-# Its new log begins with an earlier boot than the one that the others have heard.  For ten
-# election timeouts after the removal the leader would tell it so.
+# Node 4's new log has a lower incarnation than the others have seen. The sleep outlasts the ten
+# election timeouts for which the leader still contacts a removed node, and would correct it.
 t_keys_join_again() {
 	local KEYS_ET=300ms rc=0
 	keys_fourth_joins
@@ -283,8 +283,8 @@ t_keys_join_again() {
 }
 t "a node that was removed joins again with a new log, though its clock is behind" t_keys_join_again 4
 
-# It is removed while it is off, and a day later asks for votes once more: a boot that only the
-# filter of copies remembers.
+# Node 4 is removed while it is down, and campaigns with its clock a day ahead. Only the replay
+# window remembers that incarnation, which must not block a later join.
 t_keys_stranger_joins() {
 	local KEYS_ET=300ms rc=0
 	keys_fourth_joins
@@ -308,7 +308,7 @@ t "a node joins again, though it was heard with a later boot after its removal" 
 in_memory() { "$TOP/tests/module/progs/key_in_memory.py" "$TMP/key.a"; }
 t_keys_wiped() {
 	[ "$LAB_GUEST" = um ] || lacking vm "way to read all memory"
-	# Its first report would also switch lockdep off for all later tests.
+	# The first KASAN report would also turn lockdep off for all later tests.
 	! has_kasan || skip "KASAN forbids reading freed memory"
 	keys_conf
 	keys_up a

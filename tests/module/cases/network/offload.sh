@@ -4,7 +4,7 @@
 # offload.sh - a packet filter that drops merged packets does not stop a group.
 # machine: um
 
-# drop_merged HOOK: on both nodes.
+# drop_merged HOOK: drops merged (GSO or GRO) packets at this netfilter hook on both nodes.
 drop_merged() {
 	local i
 	for i in 1 2; do

@@ -1,19 +1,18 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# outsiders.sh - somebody without the key of a group reaches its port: makes datagrams up,
-# or records those of the nodes and sends them again.  Counters move, and nothing else.
+# outsiders.sh - forged or replayed datagrams from a sender without the key change only counters.
 # machine: um
 
 outsider() { ns "$1" "$RAFT_TOOLS/module-outsider" "${@:2}"; }
 
-# keyed N: group g of N nodes with a key.
+# keyed N: starts group g with N nodes and a key.
 keyed() {
 	( umask 077; "$RAFT_TOOLS/raftctl" genkey >"$RAFT_DIR/g.key" )
 	RAFT_ET=2s cluster g "$1" "Keys=$RAFT_DIR/g.key"
 }
 
-# What an outsider must not change: leader and term of each node, and its boot.
+# Prints the state that an outsider must not change: each node's leader, term and dup_id_seen.
 state() {
 	local i
 	for i; do echo "$i $(raft_get g "$i" leader) $(raft_get g "$i" term) $(raft_get g "$i" dup_id_seen)"; done
@@ -54,7 +53,7 @@ t_outsider_repeats() {
 	wait
 	[ -s "$TMP/record.2" ] || fail "nothing was recorded"
 	! grep -qa $secret "$TMP"/record.? || fail "commands can be read on the network"
-	# A new list of keys must not make the nodes forget what came.
+	# A change of the key list must not reset the replay window.
 	"$RAFT_TOOLS/raftctl" genkey >>"$RAFT_DIR/g.key"
 	for i in 1 2 3; do ctl "$i" sync "$RAFT_DIR/g.conf" >/dev/null; done
 	before=$(state 1 2 3)
@@ -62,11 +61,11 @@ t_outsider_repeats() {
 		refused=$(raft_get g "$i" keys_refused)
 		outsider 4 play "$TMP/record.$i" "10.77.0.$i" 7000 >/dev/null
 		until_true refused_more "$i" $((refused + $(cat "$TMP/n.$i"))) || fail "node $i took copies"
-		# What it said itself, and what was for others.
+		# Also replay the datagrams for other nodes, including those that this node sent.
 		for other in $(others 3 $i); do outsider 4 play "$TMP/record.$other" "10.77.0.$i" 7000 >/dev/null; done
 	done
 	is "$(state 1 2 3)" "$before" "the group"
-	# A restart forgets what came: the copies are late, and change nothing.
+	# A restart clears the replay window, but replayed datagrams are stale and change nothing.
 	i=$(others 3 "$leader")
 	i=${i%% *}
 	raft_down g "$i"

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# packets.sh - what many groups have to say to a node leaves in few UDP packets.
+# packets.sh - the messages of many groups to one node share UDP packets.
 # machine: um
 
 GROUPS_N=12
 
-many_groups() { # groups m1 to m12 of nodes 1 to 3; node 1 leads them
+many_groups() { # starts groups m1 to m12 on nodes 1 to 3, all led by node 1
 	local i
 	for i in $(seq $GROUPS_N); do
 		raft_conf "m$i" 3 -s 1M
@@ -15,7 +15,7 @@ many_groups() { # groups m1 to m12 of nodes 1 to 3; node 1 leads them
 }
 led_by_1() { [ "$(raft_wait_leader "$1" 1 2 3)" = 1 ] || ctl 1 transfer -g "$1" 1 >/dev/null; }
 
-# each FIELD: of all groups at node 1, the sum.
+# each FIELD: prints the sum of FIELD over all groups on node 1.
 each() {
 	local i field sum=0
 	for ((i = 1; i <= GROUPS_N; i++)); do
@@ -26,8 +26,8 @@ each() {
 }
 each_reaches() { [ "$(each "$1")" -ge "$2" ]; }
 
-# A node sends the heartbeats of all its groups at the same time; one group alone takes a packet for
-# each. The sniffer counts packets and datagrams, so both numbers cover the same time.
+# A node sends the heartbeats of all its groups together, instead of one packet per heartbeat. The
+# sniffer counts both packets and datagrams, so the two numbers cover the same time.
 t_packets() {
 	local pid before out
 	many_groups
@@ -49,25 +49,26 @@ t_packets() {
 }
 t "heartbeats of twelve groups share packets" t_packets
 
-# Less than what a path must carry: heartbeats go one by one.  Those of one leader fill a packet.
+# A packet full of heartbeats exceeds this MTU, so the leader must send them one by one.
 t_packets_mtu() {
-	# First, because the bridge drops full packets while the MTU changes, and the leaders would move.
+	# Set the MTU first. The bridge drops full packets during the change, which would cause
+	# leader elections.
 	set_mtu 1000
 	many_groups
 	sleep 3
 	lines small 5 | propose m1 2 -q
 	is "$(each send_errors)" 0 "heartbeats that were not sent"
-	# A worker prints it, and may have to wait for a processor.
+	# A worker prints the warning, and may have to wait for a CPU.
 	until_true klog_has 'the path to node . does not carry datagrams of 1232 bytes' || fail "nothing in the log"
 }
 t "heartbeats of twelve groups over a path that carries 1000 bytes" t_packets_mtu
 
-# forged HEX: a packet to node 1, from node 2; more_bad N: so many more are refused now.
+# forged HEX: sends this packet from node 2 to node 1.
 forged() {
 	# shellcheck disable=SC2059 # the bytes are the format
 	ns 2 bash -c "printf '$(sed 's/../\\x&/g' <<<"$1")' >$TMP/forged; cat $TMP/forged >/dev/udp/10.77.0.1/7000"
 }
-# in_a_row BYTES HEX: the same as packets of that size, which arrive merged. 103 is UDP_SEGMENT.
+# in_a_row BYTES HEX: like forged, but as packets of BYTES that arrive merged. 103 is UDP_SEGMENT.
 in_a_row() {
 	ns 2 /usr/bin/python3 -c 'import socket, sys
 s = socket.socket(type=socket.SOCK_DGRAM)
@@ -80,7 +81,7 @@ more_bad() {
 	bad=$(raft_get g 1 msgs_bad)
 }
 
-# Three datagrams of groups that are not here: each is looked at, and counted.
+# The packet holds three datagrams for unknown groups. Each must be parsed and counted as bad.
 t_packets_forged() {
 	local good zeros bad term
 	cluster g 3
@@ -109,8 +110,8 @@ t_packets_forged() {
 }
 t "packets with datagrams that are not ours, damaged or cut off" t_packets_forged
 
-# Its address may be made up: who is there must not get more than was sent.  Nor is there memory
-# for its messages, of 1 MiB each.
+# A non-member's address may be spoofed, so replies could amplify traffic. Its 1 MiB messages must
+# not get reassembly memory either.
 t_packets_stranger() {
 	cluster g 3
 	bad=$(raft_get g 1 msgs_bad)

@@ -84,7 +84,7 @@ t_backup_snapshot() {
 	has_state 3
 	is "$(commands_at 3 --from 3)" "$(commands_at 1 --from 3)" "the commands"
 
-	# The same file again, and then a backup of the restored group.
+	# Restore the same file again, and then a backup of the restored group.
 	term=$(raft_get g 2 term)
 	sleep 1
 	restore_at 4
@@ -125,7 +125,7 @@ t_backup_quorum() {
 }
 t "a lagging node catches up before its backup, and a witness refuses" t_backup_quorum 4
 
-# during PHASE COMMAND: a backup at node 1, in the middle of which COMMAND runs.
+# during PHASE COMMAND: takes a backup on node 1, and runs COMMAND in the middle of PHASE.
 during() { PATH=$RAFT_TOOLS:$PATH ns 1 module-backup "$BACKUP" "$@"; }
 
 t_backup_compaction() {
@@ -179,7 +179,7 @@ t_backup_failures() {
 	refused 1 '/mnt/t/b: .*No space' backup_at 1
 	TMPDIR=/mnt/t refused 1 'TMPDIR.*No space' ctl 1 backup g -
 	[ ! -s "$TMP/out" ] || fail "a part of a backup went to stdout"
-	# SIGXFSZ has no handler, like SIGKILL.
+	# raftctl does not handle SIGXFSZ, so the size limit kills it as SIGKILL would.
 	is "$(ulimit -f 64 -c 0; backup_at 1 || kill -l $?)" XFSZ "the end of an interrupted backup"
 	refused 1 'No space' ctl 1 backup g /dev/full
 	refused 1 'is a log' ctl 1 backup g "$RAFT_DIR/g.1.log"
@@ -208,7 +208,7 @@ t_restore_failures() {
 	done
 	is "$(files_at 2)" "" "the files after the failures"
 
-	# Killed while it waits for the checksum.
+	# Kill the restore while it waits for the checksum.
 	on_machine 2 "mkfifo $TMP/pipe; $restore <$TMP/pipe & exec >$TMP/pipe; head -c -32 $BACKUP; kill -9 \$!; wait"
 	refused 2 g.conf on_machine 2 "raftctl up g"
 	restore_at 2 --log-size 3M
@@ -267,7 +267,7 @@ t_backup_keeps() {
 	is "$(echo "$BACKUP"*)" "$BACKUP" "the files of one group"
 	refused 0 'later entries, which is now in .*kept-1' backup_at 3 --local
 
-	# The same id, and a longer log.
+	# Create a new group with the same id and a longer log.
 	raft_down g 1 2 3
 	rm "$RAFT_DIR"/g.?.*
 	cluster g 1
@@ -315,7 +315,7 @@ t_backup_memory() {
 }
 t "a snapshot and a log of 20 MB each pass through 16 MB of address space" t_backup_memory 2
 
-# on_terminal I COMMAND: its output, with one line for each redraw.
+# on_terminal I COMMAND: runs COMMAND on a terminal, and prints one line for each redraw.
 on_terminal() { on_machine "$1" "script -qec '$2' /dev/null" | tr '\r' '\n'; }
 
 t_backup_progress() {
@@ -328,7 +328,7 @@ t_backup_progress() {
 	grep -E '^reading the backup: +[0-9]+%' "$TMP/screen"
 	grep -B 1 '^Created' "$TMP/screen" | grep -E '^ +$' || fail "the line is not erased: $(<"$TMP/screen")"
 	is "$(on_machine 1 "raftctl backup g - | $slowly >$BACKUP" 2>&1 | tr '\r' '\n' | wc -l)" 1 "lines without a terminal"
-	# The wait for consent makes the recovery long enough.
+	# The delayed confirmation makes the recovery last long enough to show progress.
 	on_machine 2 "raftctl down g; { sleep 2; echo g; } | script -qec 'raftctl recover g' /dev/null" >"$TMP/screen"
 	grep 'allocating the log.*copying the snapshot.*verifying the new log' "$TMP/screen"
 }

@@ -3,17 +3,17 @@
 # checkconf.sh - raftctl checkconf predicts the result of a start; a start waits for its address.
 # machine: um
 
-# variant 'SED': $TMP/g.conf is g.conf, edited.
+# variant 'SED': writes an edited copy of g.conf to $TMP/g.conf.
 variant() { sed -e "$1" "$RAFT_DIR/g.conf" >"$TMP/g.conf"; }
-# both_refuse CODE 'REGEX' 'SED'
+# both_refuse CODE 'REGEX' 'SED': checkconf and up must both refuse the edited file.
 both_refuse() {
 	variant "$3"
 	refused "$1" "$2" ctl 1 checkconf "$TMP/g.conf"
 	refused "$1" . ctl 1 up "$TMP/g.conf"
 }
-# check_warns 'REGEX' 'SED'
+# check_warns 'REGEX' 'SED': checkconf must accept the edited file with a warning.
 check_warns() { variant "$2"; refused 0 "warning: .*$1" ctl 1 checkconf "$TMP/g.conf"; }
-# not_yet 'WARNING' CODE 'ERROR' 'SED': only --strict and a start refuse it.
+# not_yet 'WARNING' CODE 'ERROR' 'SED': checkconf only warns, but --strict and up must refuse.
 not_yet() {
 	check_warns "$1" "$4"
 	refused "$2" "$3" ctl 1 checkconf --strict "$TMP/g.conf"
@@ -133,7 +133,7 @@ t_late_address() {
 	ip -n n1 address add 10.9.0.1/32 dev lo
 	all_succeed $!
 	is "$(ctl 1 show g node)" 1 "the node that started"
-	# Node 2 has a copy of node 1's /etc/raft, with the note of its start.
+	# Node 2 has a copy of node 1's /etc/raft, where g.place records node 1's last start.
 	test -s "$TMP/etc/g.place"
 	STATE_DIRECTORY=$TMP/state2 ctl 2 up --boot "$TMP/g.conf"
 	ctl 1 --version | grep -Fx "raft.ko $(cat /sys/module/raft/version) is loaded"

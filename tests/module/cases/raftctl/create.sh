@@ -43,7 +43,7 @@ t_join_replace() {
 	via=10.77.0.4 joins 3 --replace 3
 	members_are 2 "2 voter 4 voter 5 voter"
 	has_log 3 one
-	# The replaced machine returns after the leader has stopped telling it.
+	# The replaced machine returns after the leader has stopped announcing its removal.
 	sleep 11
 	mend 1
 	via=10.77.0.2 refused 1 'node 1 was removed' joins 1
@@ -234,7 +234,7 @@ t_create_refused() {
 	refused 1 'already running' create
 	stop 1
 	refused 1 'g.log already exists' create
-	# The leftover of an interrupted create is no licence to delete another group's log.
+	# A leftover g.creating must not let create delete another group's log.
 	sed 's/^Id = .*/Id = 7/' "$TMP/g.conf" >"$TMP/node1/etc/g.creating"
 	refused 1 'g.log already exists' create
 	mv "$TMP/g.conf" "$TMP/node1/etc/"

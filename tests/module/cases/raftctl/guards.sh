@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# guards.sh - each guard against each command of its kind. A new command of a kind belongs here.
+# guards.sh - tests each safety check of raftctl with every command that needs it.
+# Add new commands here.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -8,7 +9,7 @@
 
 RECOVER="recover g --yes-i-lost-the-majority"
 
-# machine_state I: the start of the running node, or else the content of its files; and their names.
+# machine_state I: prints the node's incarnation (file checksums if it is stopped) and file names.
 machine_state() {
 	raft_get g "$1" incarnation 2>/dev/null || cksum "$TMP/node$1"/*/g.* 2>/dev/null || :
 	echo "$TMP/node$1"/*/*
@@ -30,7 +31,7 @@ t_guard_last_log() {
 		"checkconf g --strict")
 	create --force
 	joins 2 --learner
-	# A second group must not keep a start from being noted.
+	# A start must be recorded in g.place even if a second group runs.
 	on 2 create other --log-size 1M --force
 	stop 2
 	cp "$lib/g.log" "$TMP/old"
@@ -103,7 +104,7 @@ t_guard_join_size() {
 	all_refuse 2 1 'at least 2M, or the node would drop retained' \
 		"join g 10.77.0.1 --token-file $TMP/token --log"{"-size 1M"," $small"}
 	is_blank "$small" 1
-	# A hand-written file, and one that an earlier join has left.
+	# Try a file as an earlier join leaves it, and then a hand-written file.
 	sed -e 's/^Node.*/Node = 2/; s/0\.1:/0.2:/; s/^LogSize.*/LogSize = 1M/; $a RetainEntries = 1000' "$TMP/node1/etc/g.conf" >"$TMP/node2/etc/g.conf"
 	cp -p "$TMP"/node{1/etc/g.key,2/etc}
 	all_refuse 2 1 'at least 2M' "join g 10.77.0.1"
@@ -128,7 +129,8 @@ t_guard_sessions() {
 	ctl 1 backup g "$TMP/backup"
 	stop 1
 	on 1 "$RECOVER" --create --force
-	# An older member would count the closing entries as commands.
+	# With retention, a restore drops the sessions: a member of an older version would count the
+	# entries that close them as commands.
 	refused 0 'session and number 0' on 2 restore g "$TMP/backup" --force
 	sleep 3
 	for i in 1 2; do
@@ -172,7 +174,7 @@ t_guard_history() {
 	refused 1 'counts this machine' on 3 restore g "$TMP/backup"
 	rm -r "$TMP/node3"
 	mv "$TMP/away" "$TMP/node3"
-	# Nobody calls a removed node.
+	# The group sends nothing to a removed node, so recover has to query the members.
 	ctl 1 member remove g 3
 	sleep 11
 	all_refuse 3 1 'the old group has a quorum' "$RECOVER" "$RECOVER --create"
@@ -200,19 +202,19 @@ t_guard_voter() {
 	all_refuse 1 1 'too few voters' "resize g 5M" "leave g"
 	all_refuse 2 1 'too few voters' "resize g 5M" "renumber g 2=10.77.0.2:7001" "leave g"
 	ctl 2 propose works
-	# A join waits for another change only while that can end.
+	# A join must not wait for a membership change that cannot complete.
 	refused 3 UNKNOWN ctl 1 member remove g 2 --force --timeout 1s
 	refused 1 'raftctl member abort' joins 4
 	untouched 4
 	ctl 1 member abort g
-	# The stalled voter itself may go, even if another one is down.
+	# The stalled voter itself may be resized, even while another voter is down.
 	stop 2
 	on 3 resize g 4M
 	until_true ctl 1 member remove g 2 || fail "the resized voter does not count"
 }
 t "no voter is taken away while another one cannot store entries" t_guard_voter 4
 
-# interrupted SIGNAL: a recovery of machine 1, after it has moved the old files away.
+# interrupted SIGNAL: signals a recovery on machine 1 after it has moved the old files away.
 interrupted() {
 	refused $((128 + $(kill -l "$1"))) '' on_machine 1 \
 		"LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=$(kill -l "$1"):14 exec raftctl $RECOVER --create --force"

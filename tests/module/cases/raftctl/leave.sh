@@ -6,7 +6,7 @@
 # shellcheck source=tests/module/machines.sh
 . "$TOP/tests/module/machines.sh"
 
-# files I: the machine's files, without the time in the names of folders.
+# files I: lists machine I's files, without the timestamps in directory names.
 files() { find "$TMP/node$1" ! -type d -printf '%P\n' | sed -E 's/left-[0-9TZ]+/left/' | LC_ALL=C sort | xargs; }
 has_left() {
 	stopped "$1"
@@ -21,7 +21,7 @@ stays() {
 	refused "$2" "$3" on "$1" leave g "${@:4}"
 	is "$(files "$1"; raft_get g "$1" incarnation 2>&1 || :)" "$before" "machine $1 after the refusal"
 }
-# killed I N: leave is killed before its Nth effect. Fails if it has fewer.
+# killed I N: kills raftctl leave before its Nth side effect. Fails if it has fewer.
 killed() { ! on_machine "$1" "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$2 exec raftctl leave g"; }
 
 t_leave() {
@@ -79,7 +79,7 @@ t_leave_unaware() {
 	shows 3 removed no
 	leaves 3
 	leaves 4
-	# The leader's list lacks node 2, but the silent node 3 keeps that from committing.
+	# The leader appends the removal of node 2, but cannot commit it while node 3 is down.
 	joins 3
 	ctl 1 set g CheckQuorum=off
 	stop 2 3
@@ -96,7 +96,7 @@ t_leave_force() {
 	stays 2 1 'too few voters'
 	ctl 1 propose kept
 	refused 0 'the others have no quorum' on 2 leave g --force
-	# That was the wrong machine.
+	# Undo the leave, as an operator would who ran it on the wrong machine.
 	on_machine 2 'for dir in /etc/raft /var/lib/raft; do mv $dir/g.left-*/* $dir; done'
 	boot 2
 	raft_wait_leader g 1 2
@@ -123,7 +123,7 @@ t_leave_killed() {
 		if [ -e "$TMP/node2/etc/g.leaving" ]; then
 			((moving++)) || refused 1 'repeat raftctl leave g' joins 2
 		elif [ -e "$TMP/node2/etc/g.conf" ] && grep -q ^left "$TMP"/node2/*/g.place; then
-			# After a power cut, and without the leader, only the note proves the removal.
+			# After a power cut, with no leader, only g.place proves the removal.
 			stop 2 || :
 			((noted++)) || refused 1 'finish with raftctl leave g' boot 2
 			pull 2

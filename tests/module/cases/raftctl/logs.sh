@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# logs.sh - which log is the node's, after a copy, a changed Log or a missing mount.
+# logs.sh - a node starts only with its current log, after a copy, a changed Log or a missing mount.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
 . "$TOP/tests/module/machines.sh"
 
-# log_at PATH: in the configuration of machine 1.
+# log_at PATH: sets Log in the configuration of machine 1.
 log_at() { sed -i "/^Log =/d; /^\[Group/a Log = $1" "$TMP/node1/etc/g.conf"; }
 none_starts() {
 	local command
@@ -38,7 +38,7 @@ t_log_copied() {
 }
 t "an early copy is refused, a whole one starts, and an empty log outranks neither" t_log_copied 1
 
-# As mv does between file systems.
+# Moves the log by copying and deleting it, as mv does between file systems.
 move_by_copy() { cp "$1" "$2"; rm "$1"; log_at "$2"; }
 
 t_log_moved_running() {

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# playbook.sh - create and join on machines that have a past: members, copies and leftovers.
+# playbook.sh - create and join on machines that are members, clones, or have leftover files.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -19,7 +19,7 @@ t_join_after_restore() {
 	sed 1d "$TMP/node2/etc/g.conf" >"$TMP/g.conf"
 	refused 5 'no answer' on 2 join "$TMP/g.conf" 10.77.0.1 --timeout 5s
 	cksum "$TMP"/node2/*/* | cmp - "$TMP/before"
-	# Here the old node must start in order to answer.
+	# The join names the machine's own address, so the old node has to start to answer.
 	refused 5 'no leader' on 2 join g 10.77.0.2
 	stopped 2
 	rm "$TMP"/node2/*/g.*
@@ -56,7 +56,7 @@ t_create_on_member() {
 	three
 	id=$(ctl 1 show g group_id)
 	ctl 1 backup g "$TMP/backup"
-	# Neither a running nor a stopped group of this machine is in the way.
+	# Another group on this machine, running or stopped, does not block create.
 	on 3 create second --log-size 1M
 	stop 3
 	on 3 create third --log-size 1M

@@ -8,7 +8,7 @@
 
 RECOVER="raftctl recover g --create --yes-i-lost-the-majority"
 recovers() { on_machine "$1" "exec $RECOVER ${*:2}"; }
-# killed_at CALL I
+# killed_at CALL I: runs a recovery on machine I, and kills it at intercepted call number CALL.
 killed_at() { on_machine "$2" "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$1 exec $RECOVER --force"; }
 sums_at() { cksum "$TMP/node$1"/*/*; }
 

@@ -6,7 +6,7 @@
 
 resize() { ctl "$1" resize "$RAFT_DIR/g.conf" "${@:2}"; }
 has_mib() { is "$(raft_get g "$1" log_size)" $(($2 << 20)) "the log size of node $1"; }
-# faulty CALL:FAULT SIZE: a resize of node 1, with a fault in the words of strace.
+# faulty CALL:FAULT SIZE: resizes node 1's log under strace --inject=CALL:FAULT.
 faulty() {
 	ns 1 strace -o /dev/null "--inject=$1" "$RAFT_TOOLS/raftctl" resize "$RAFT_DIR/g.conf" "$2"
 }
@@ -154,7 +154,7 @@ t_resize_power_cut() {
 		faulty "$fault:signal=KILL" 2M || :
 		whole_after_power_cut
 		seen+=" $found"
-		# Another program commits the journal, with this program's names but not its data.
+		# An unrelated fsync commits the journal, with raftctl's renames but not its data.
 		dd if=/dev/zero of=/mnt/t/other count=1 conv=fsync status=none
 		whole_after_power_cut
 		resize 1 1M

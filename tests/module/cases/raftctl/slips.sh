@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# slips.sh - an operator's slips with create, join and backup lose no data and show no token.
+# slips.sh - operator errors with create, join and backup neither lose data nor reveal the token.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh

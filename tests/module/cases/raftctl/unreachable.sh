@@ -25,7 +25,7 @@ t_join_given_up() {
 	refused 1 'makes no progress' joins 2 --address $PRIVATE --learner
 	untouched 2
 	members_are 1 "1 voter"
-	# An attempt that has timed out does not fix the address.
+	# After an attempt times out, a retry may use another address.
 	refused 5 'repeat the command' joins 2 --address $PRIVATE --timeout 3s
 	member 1 abort
 	joins 2 --address 10.77.0.2

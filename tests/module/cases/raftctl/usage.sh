@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# usage.sh - what only the tool does: lists of groups, lines, exit codes, benchmarks.
+# usage.sh - raftctl's own features (group lists, line input, exit codes), and raft-bench.
 # machine: vm
 
 t_lists() {
 	cluster g 3
 	raft_conf h 3 -p 7001
 	raft_up h 1 2
-	# nsenter leaves the /sys of another namespace: the list must still be this one's.
+	# nsenter keeps the old namespace's /sys. raftctl must still list this namespace's groups.
 	is "$(ctl 1 show | grep ^group: | tr '\n' ' ')" "group: g group: h " "groups of n1"
 	is "$(ctl 3 show | grep ^group: | tr '\n' ' ')" "group: g " "groups of n3"
 	is "$(lab_in 2 "$RAFT_TOOLS/raftctl" dump | grep -c ^group)" 2 "groups of n2"
@@ -37,7 +37,7 @@ t_boot_old_log() {
 	RAFT_LOG=$log cluster g 1
 	lines old 3 | propose g 1 -q
 	raft_down g 1
-	# The disk does not mount, and the node begins anew below the mount point.
+	# The disk fails to mount, and the node starts a new log beneath the mount point.
 	mv "$RAFT_DIR/disk" "$RAFT_DIR/old"
 	refused 1 'is the file system mounted' ctl 1 up --boot --node 1 "$conf"
 	raft_up g 1
@@ -66,7 +66,7 @@ t_boot_old_log() {
 }
 t "up --boot starts no log that is older than the last start" t_boot_old_log 1
 
-# half_a_line CMD...: its stdin has a line and a half, and then an error.
+# half_a_line CMD...: runs CMD with a stdin that fails after a line and a half.
 half_a_line() {
 	python3 -c 'import os, sys
 r, w = os.pipe2(os.O_NONBLOCK)
@@ -101,7 +101,7 @@ t_stdin() {
 	seq 500 | ctl 1 propose -g g -q --batch 64 -
 	raft_level g 1 2 3
 	is "$(ctl 3 tail -g g --no-follow -n 500 | cksum)" "$(seq 500 | cksum)" "batches"
-	# The others of its batch, and what stands behind it with -k.
+	# A batch is proposed up to its first bad line. With -k, the later lines follow too.
 	refused 1 '^raftctl: line 2: .*1 to 1048576' ctl 1 propose -g g --batch 3 - <"$TMP/in"
 	refused 1 '^raftctl: line 2: .*1 to 1048576' ctl 2 propose -g g -k -b 3 - <"$TMP/in"
 	raft_level g 1 2 3

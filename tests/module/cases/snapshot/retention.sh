@@ -10,7 +10,7 @@
 . "$TOP/tests/module/machines.sh"
 
 kept() { sleep 1; raft_log g "$1" | wc -l; }
-# put I COUNT BYTES [OPTION...]
+# put I COUNT BYTES [OPTION...]: proposes COUNT commands of this size on node I.
 put() { propose g "$1" -q "${@:4}" < <(commands_of "$3" | head -n "$2"); }
 
 t_retention_set() {
@@ -96,7 +96,7 @@ t "a follower that catches up does not stop the writes" t_retention_slow_followe
 
 pick() { shift $((RANDOM % $#)); picked=$1; }
 
-# keeps_newest I COUNT: the log of node I has so many of the commands in $TMP/acked, or all of them.
+# keeps_newest I COUNT: node I's log must still have the last COUNT commands of $TMP/acked.
 keeps_newest() {
 	local oldest
 	oldest=$(tail -n "$2" "$TMP/acked" | sed -n 1p)
@@ -105,9 +105,9 @@ keeps_newest() {
 		fail "node $1 has dropped command $oldest: $(ctl "$1" status g)"
 }
 
-# One random run writes twice the log. No command may be refused, and after each burst, every node
-# must have the newest commands that fit into the limit and into three quarters of the log.
-# Logs under 16 MiB promise half.
+# One random run writes twice the log's size. No command may be refused. After each burst, every
+# node must have the newest commands that fit both the retention limit and three quarters of the log
+# (half, for logs under 16 MiB).
 retention_run() {
 	local block=$1 picked mib size cost percent limit count round i lagging
 	pick 1 2 4 8 16 16 64; mib=$picked

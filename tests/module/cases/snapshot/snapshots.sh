@@ -1,13 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# snapshots.sh - snapshots that a state machine hands to the kernel: taken, opened, read
-# as a record, gone on from after a restart.
+# snapshots.sh - taking, reading and transferring snapshots, restarts from them, and log compaction.
 # machine: um
 
-# saved I: the current snapshot's bytes at node I.
+# saved I: prints the content of node I's current snapshot.
 saved() { snap "$1" --save - 2>"$TMP/saved"; }
-# records I [FROM]: what a reader from FROM gets, "INDEX snapshot" or "INDEX COMMAND".
+# records I [FROM]: reads node I's log, and prints "INDEX snapshot" or "INDEX COMMAND" per record.
 records() { ctl "$1" tail -g g --no-follow --long --from "${2:-1}" | awk -F'\t' '{ print $1, $3 == "snapshot" ? $3 : $4 }'; }
 
 t_snap_take() {
@@ -23,7 +22,7 @@ t_snap_take() {
 	is "$(cat "$TMP/saved")" "$at" "its index"
 	refused 1 'a file for snapshots' snap 1 --save "$RAFT_DIR/g.1.snap.1"
 	refused 1 "reaches as far" snap 1 --file "$TMP/state" --index "$at" --no-compact
-	# All entries are there still.
+	# With --no-compact, the log still has all entries.
 	is "$(records 1 | head -n 1)" "$(records 1 2 | head -n 1)" "the first record"
 	is "$(records 1 | grep -c ' a-')" 20 "records"
 	lines b 20 | propose g 1 -q
@@ -32,13 +31,13 @@ t_snap_take() {
 	is "$(saved 1)" second "the second snapshot"
 	is "$(lab_in 1 cat /sys/class/raft/g/snapshot)" "$at" "its index in sysfs"
 	ctl 1 status g | grep -q "^  snapshot of $at, " || fail "status: $(ctl 1 status g)"
-	# A new reader begins with it, one who is in what was kept gets that.
+	# A new reader starts with the snapshot. A reader at a retained index gets the entries.
 	lines c 3 | propose g 1 -q
 	is "$(records 1 | head -n 1)" "$at snapshot" "the first record of a new reader"
 	is "$(records 1 | tail -n +2 | cut -d' ' -f2 | xargs)" "c-1 c-2 c-3" "what follows"
 	is "$(records 1 $((at - 4)) | cut -d' ' -f2 | xargs)" "b-16 b-17 b-18 b-19 b-20 c-1 c-2 c-3" "what was kept"
 	is "$(raft_get g 1 first)" $((at - 4)) "first index in the log"
-	# After a restart all is the same.
+	# The snapshot and the later commands survive a restart.
 	raft_down g 1
 	snap_dumped "$at"
 	raft_up g 1
@@ -48,7 +47,7 @@ t_snap_take() {
 	lines d 2 | propose g 1 -q
 	is "$(records 1 $((at + 1)) | cut -d' ' -f2 | grep -v '^$' | xargs)" "c-1 c-2 c-3 d-1 d-2" "commands behind it"
 }
-# snap_dumped INDEX: what raftdump says of the snapshot, whole and damaged.
+# snap_dumped INDEX: checks raftdump's output for this snapshot, and for a damaged copy.
 snap_dumped() {
 	local f slot='' dump=$RAFT_TOOLS/raftdump rc=0
 	for f in "$RAFT_DIR"/g.1.snap.?; do
@@ -90,12 +89,12 @@ t "a reader that keeps a snapshot open does not fill up the log" t_snap_reader_f
 t_snap_refused() {
 	cluster g 1
 	lines a 10 | propose g 1 -q
-	# An empty one does not become the log of another group.
+	# An empty snapshot file must not become the log of another group.
 	RAFT_LOG=$RAFT_DIR/g.1.snap.1 raft_conf h 1 -p 7001
 	refused 1 'another program or group' ctl 1 up "$RAFT_DIR/h.conf" --node 1
 	[ ! -s "$RAFT_DIR/g.1.snap.1" ] || fail "the file for snapshots was filled"
 	raft_down g 1
-	# Something else in a file for snapshots is not overwritten.
+	# A snapshot file with foreign content is not overwritten.
 	echo mine >"$RAFT_DIR/g.1.snap.0"
 	refused 1 'not a raft log or snapshot' ctl 1 up "$RAFT_DIR/g.conf" --node 1
 	is "$(cat "$RAFT_DIR/g.1.snap.0")" mine "the file"
@@ -104,7 +103,7 @@ t_snap_refused() {
 	raft_wait_leader g 1 >/dev/null
 	snap 1 --empty --no-compact >/dev/null
 	raft_down g 1
-	# A snapshot of a log that is gone.
+	# A start is refused if the snapshot's log is missing.
 	mv "$RAFT_DIR/g.1.log" "$TMP/log"
 	refused 1 'snapshots of another log' ctl 1 up "$RAFT_DIR/g.conf" --node 1
 	mv "$TMP/log" "$RAFT_DIR/g.1.log"
@@ -129,7 +128,7 @@ t_snap_sparse() {
 # QEMU needs minutes to move so many bytes.
 TEST_LIMIT=$((4 * TEST_LIMIT)) long "a sparse snapshot of 3 GiB stays sparse" t_snap_sparse
 
-# state_of I [FROM]: what the state machine of this test holds at node I: all its commands.
+# state_of I: prints the test's state on node I: all commands in the snapshot and the log.
 state_of() {
 	local i=$1 dir
 	dir=$(mktemp -d -p "$TMP")
@@ -137,7 +136,7 @@ state_of() {
 	raft_log g "$i" 2>/dev/null >>"$dir/state"
 	cat "$dir/state"
 }
-# take_all I: node I's state machine takes a snapshot of all that it has.
+# take_all I: stores node I's whole state as a snapshot.
 take_all() {
 	local at
 	at=$(raft_get g "$1" applied)
@@ -150,8 +149,8 @@ same_state() {
 	for i; do cmp "$TMP/state.$1" "$TMP/state.$i" || fail "the states of nodes $1 and $i differ"; done
 }
 
-# left_behind CMD...: node $behind of three, which is down, lacks what is in the snapshots
-# that CMD I takes at the others.
+# left_behind CMD...: stops node $behind and commits more commands. Then runs "CMD I" to take a
+# snapshot on each other node, so that $behind can catch up only from a snapshot.
 left_behind() {
 	local i
 	cluster g 3
@@ -160,12 +159,12 @@ left_behind() {
 	raft_level g 1 2 3
 	raft_down g "$behind"
 	lines b 200 | propose g "$leader" -q
-	# Both snapshots get one index, because an older one cannot replace a damaged one.
+	# Take both snapshots at the same index: an older snapshot cannot replace a damaged one.
 	# shellcheck disable=SC2046
 	raft_level g $(others 3 "$behind")
 	for i in $(others 3 "$behind"); do "$@" "$i" >/dev/null; done
 }
-# random_file MIB: $TMP/big; snap_big I: its snapshot.
+# random_file MIB creates $TMP/big, and snap_big I stores that file as node I's snapshot.
 random_file() { dd if=/dev/urandom of="$TMP/big" bs=1M count="$1" status=none; }
 snap_big() { snap "$1" --file "$TMP/big" --index "$(raft_get g "$1" applied)"; }
 
@@ -180,7 +179,7 @@ t_snap_catch_up() {
 	raft_level g 1 2 3
 	same_state 1 2 3
 	is "$(grep -c . "$TMP/state.$behind")" 270 "commands"
-	# From its own disk.
+	# After a restart, the node loads the received snapshot from its own disk.
 	raft_down g 1 2 3
 	raft_up g 1 2 3
 	leader=$(raft_wait_leader g 1 2 3)
@@ -210,7 +209,8 @@ t_snap_under_load() {
 }
 realtime "a snapshot of 8 MiB comes with 5 % loss while commands go on" t_snap_under_load
 
-# stranger FILE OFFSET VALUE OLD: with that in its head it is refused, said so, and kept.
+# stranger FILE OFFSET VALUE OLD: writes VALUE into FILE's header. raftctl up and raftdump must
+# report a version error, and leave the file unchanged. Then restores the value OLD.
 stranger() {
 	"$RAFT_TOOLS/module-stamp" "$1" "$2" "$3"
 	cksum "$1" >"$TMP/sum"
@@ -228,11 +228,11 @@ t_snap_versions() {
 	raft_down g 1
 	stranger "$RAFT_DIR/g.1.snap.0" 8 2 1		# a later version
 	stranger "$RAFT_DIR/g.1.snap.0" 8 0 1		# an earlier one
-	stranger "$RAFT_DIR/g.1.snap.0" 16 1 0		# a feature that one must know
+	stranger "$RAFT_DIR/g.1.snap.0" 16 1 0		# an unknown incompatible feature
 	stranger "$RAFT_DIR/g.1.log" 8 3 2
 	stranger "$RAFT_DIR/g.1.log" 8 1 2
 	stranger "$RAFT_DIR/g.1.log" 16 1 0
-	# One that need not be known.
+	# An unknown compatible feature is accepted.
 	"$RAFT_TOOLS/module-stamp" "$RAFT_DIR/g.1.snap.0" 24 1
 	"$RAFT_TOOLS/module-stamp" "$RAFT_DIR/g.1.log" 24 1
 	raft_up g 1
@@ -242,24 +242,24 @@ t_snap_versions() {
 }
 t "logs and snapshots of other versions are refused, and stay" t_snap_versions
 
-# acts I: what tracepoints said of snapshots at node I, "what error", in order.
+# acts I: prints node I's raft_snapshot trace events in order, as "ACTION ERROR".
 acts() {
 	sed -nE "s/.* raft_snapshot: group=g node=$1 ([a-z]+) index=.* error=(-?[0-9]+)/\1 \2/p" /sys/kernel/tracing/trace
 }
-# behind_coming BYTES: node $behind has so many of a snapshot that comes.
+# behind_coming BYTES: node $behind has received at least BYTES of an incoming snapshot.
 behind_coming() { at_least "$behind" coming_bytes "$1"; }
 
-# Stopped while a snapshot comes; what had come is damaged on the disk meanwhile.
+# A node stops during a snapshot transfer, and its partial file is corrupted before it resumes.
 t_snap_traces() {
 	local behind slot term tracing=/sys/kernel/tracing
 	echo 1 >$tracing/events/raft/raft_snapshot/enable
 	echo >$tracing/trace
 	random_file 16
-	# With KASAN, a part that leaves packet by packet outlasts the usual election time-out.
+	# With KASAN, sending a chunk packet by packet outlasts the usual election timeout.
 	RAFT_ET=5s left_behind snap_big
 	is "$(acts "$leader" | head -n 2)" $'take 0\ntaken 0' "at the leader, when it was taken"
 	term=$(raft_get g "$leader" term)
-	# Only 8000 full packets arrive, about half of the snapshot: it cannot be whole before the stop.
+	# Let only 8000 full packets (half the snapshot) pass, so that the transfer cannot finish.
 	ns "$leader" ip link set eth0 gso_max_segs 1
 	ns "$behind" nft -f - <<-EOF
 		add table inet half
@@ -288,7 +288,7 @@ t_snap_traces() {
 leader_sent() { [ "$(acts "$leader" | tail -n 1)" = "sent 0" ]; }
 t "what came is damaged before all is there: it comes once more; tracepoints" t_snap_traces
 
-# whole I: the file of node I's snapshot.
+# whole I: prints the path of node I's intact snapshot file.
 whole() {
 	local f
 	for f in "$RAFT_DIR"/g."$1".snap.?; do
@@ -296,7 +296,7 @@ whole() {
 	done
 	fail "node $1 has no snapshot that is whole"
 }
-# rot I OFFSET...: bytes of node I's snapshot change on the disk.
+# rot I OFFSET...: corrupts node I's snapshot file at these offsets.
 rot() {
 	local slot at
 	slot=$(whole "$1")
@@ -304,11 +304,11 @@ rot() {
 	for at; do printf XY | dd of="$slot" bs=1 seek="$at" conv=notrunc status=none; done
 	if "$RAFT_TOOLS/raftdump" "$slot" >"$TMP/dump" 2>&1; then fail "raftdump finds no damage: $(cat "$TMP/dump")"; fi
 }
-# Both copies of the head; the image; the state machine's bytes.
+# Offsets in a snapshot file: both header copies, the image (Raft's metadata), and the state.
 HEAD='100 2148' IMAGE=4200 STATE=200000
 is_mended() { ! is_damaged "$1"; }
 
-# Found by who reads and after a start; nobody else has one here.
+# Reads and restarts both detect corruption. A single node has no peer to repair it from.
 t_snap_rot() {
 	cluster g 1
 	random_file 2
@@ -324,7 +324,7 @@ t_snap_rot() {
 	ctl 1 status g | grep -q "^  DAMAGED  the snapshot" || fail "status: $(ctl 1 status g)"
 	ctl 1 propose -g g another >/dev/null
 	until_true wanted 1 || fail "no other one is wanted"
-	# Another one, and all is well.
+	# A new snapshot clears the damage.
 	snap_big 1 >/dev/null
 	is "$(raft_get g 1 snapshot_damaged)" no "damaged, of another one"
 	is "$(saved 1 | cksum)" "$(cksum <"$TMP/big")" "checksum of the snapshot"
@@ -333,7 +333,7 @@ t_snap_rot() {
 	raft_down g 1
 	raft_up g 1
 	until_true is_damaged 1 || fail "not noticed after a start"
-	# Without the image there is nothing to go on with; what is left of the log stays.
+	# With a corrupt image the node cannot apply anything, but it keeps the rest of its log.
 	raft_wait_leader g 1 >/dev/null
 	ctl 1 propose -g g more >/dev/null
 	snap_big 1 >/dev/null
@@ -352,7 +352,8 @@ wanted() { [ "$(raft_get g "$1" snapshot_wanted)" = yes ]; }
 not_wanted() { [ "$(raft_get g 1 snapshot_wanted)" = no ]; }
 t "a snapshot that decays is not read; what the log has stays" t_snap_rot
 
-# Found when it is to be sent: who has one that is whole leads, and sends it to both.
+# The leader finds its snapshot corrupt while sending it. The node with an intact snapshot takes
+# over, and sends it to both others.
 t_snap_rot_leader() {
 	local behind first
 	random_file 2
@@ -368,8 +369,8 @@ t_snap_rot_leader() {
 }
 t "a leader's snapshot decays: who has one that is whole leads and mends it" t_snap_rot_leader
 
-# Found at a start: it comes from the leader, and what is behind it goes on. A state machine
-# that begins anew has all.
+# A node finds its snapshot unusable at startup, and fetches the leader's. A state machine that
+# starts from scratch must then see all commands.
 t_snap_gone() {
 	local what n=0 i
 	cluster g 3
@@ -385,7 +386,7 @@ t_snap_gone() {
 		raft_down g $i
 		# shellcheck disable=SC2086
 		rot $i $what
-		# It must do with what the others have: the log goes back no further.
+		# All logs are compacted, so only a snapshot from another node can repair this node.
 		lines "c$n" 5 | propose g "$leader" -q
 		raft_up g $i
 		lines "d$n" 5 | propose g $i -q
@@ -395,7 +396,7 @@ t_snap_gone() {
 		is "$(grep -c . "$TMP/state.$i")" $((50 * n)) "commands"
 		[ "$n" != 1 ] || raft_restart_all
 	done
-	# It is one as any other: it leads with it.
+	# The repaired node can become leader.
 	until_true leads $i || fail "node $i does not lead"
 	lines e 5 | propose g $i -q
 	raft_level g 1 2 3
@@ -409,7 +410,7 @@ raft_restart_all() {
 leads() { [ "$(raft_get g "$1" role)" = leader ] || { ctl "$1" transfer "$1" -g g >/dev/null 2>&1; return 1; }; }
 t "a snapshot behind which the log was cut is gone: it comes from the leader" t_snap_gone
 
-# The state machine of a node that starts anew has nothing to begin with, but its node goes on.
+# Only the state machine's data is corrupt, so the node keeps working while it fetches a new copy.
 t_snap_content() {
 	local i
 	cluster g 3
@@ -474,7 +475,7 @@ t_snap_full() {
 	snap 1 --empty >/dev/null
 	ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null || fail "it did not recover"
 	until_true klog_has "has room again" || fail "the kernel log does not say that it recovered"
-	# Round the ring some times, and from the disk.
+	# Wrap the ring buffer, and then restart from the disk.
 	for n in $(seq 60); do
 		ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null
 		[ $((n % 10)) != 0 ] || snap 1 --empty >/dev/null
@@ -492,13 +493,13 @@ t_snap_cut_later() {
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	while ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null 2>"$TMP/err"; do :; done
 	grep -q "log is full" "$TMP/err" || fail "it says: $(cat "$TMP/err")"
-	# All is in a snapshot and still in the log, as after a crash before it is cut.
+	# The snapshot covers the whole uncompacted log, as after a crash before compaction.
 	at=$(ctl 1 snapshot g --empty --no-compact)
 	refused 1 "log is full" ctl 1 propose -g g --stdin <"$TMP/x"
 	refused 1 "reaches as far" ctl 1 snapshot g --empty --index "$at"
 	ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null || fail "there is no room after the log was to be cut"
 	is "$(raft_get g 1 first)" $((at + 1)) "first index of the log"
-	# One that is damaged is no reason to drop anything.
+	# A damaged snapshot must not allow compaction.
 	at=$(snap 1 --file "$TMP/x" --index "$(raft_get g 1 applied)" --no-compact)
 	for f in "$RAFT_DIR"/g.1.snap.?; do printf XY | dd of="$f" bs=1 seek=20000 conv=notrunc status=none; done
 	refused 1 'the snapshot is damaged' snap 1 --save "$TMP/copy"
@@ -507,7 +508,7 @@ t_snap_cut_later() {
 }
 t "a full log whose snapshot has all of it can be cut" t_snap_cut_later 1
 
-# The log would never come to SnapshotAt.
+# The log refuses commands before its usage reaches SnapshotAt.
 t_snap_refused_wants() {
 	local at
 	cluster g 1 -s 1M SnapshotAt=99
@@ -517,7 +518,7 @@ t_snap_refused_wants() {
 	until_true wanted 1 || fail "no snapshot is wanted"
 	at=$(ctl 1 snapshot g --empty --no-compact)
 	until_true not_wanted || fail "wanted again of a state machine that keeps the log"
-	# As after a crash before the cut.
+	# This restart resembles a crash between the snapshot and the compaction.
 	raft_down g 1
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
@@ -553,7 +554,7 @@ t_snap_never_fits() {
 }
 t "no retained command is dropped for one that never fits" t_snap_never_fits 1
 
-# The owner stands still until both wait, so one step has both.
+# The owner thread is paused until both writes are queued, so that one step handles both.
 t_snap_never_fits_alone() {
 	local hook size pids=()
 	cluster g 1 -s 1M RetainEntries=1000 ProposeTimeout=300s
@@ -597,7 +598,7 @@ t_snap_policy() {
 	ctl 1 status g | grep -q "^  WANTED  " || fail "status: $(ctl 1 status g)"
 	snap 1 --empty >/dev/null
 	until_true not_wanted || fail "still wanted"
-	# Without a state machine.
+	# With a retention limit, the kernel compacts the log without a state machine.
 	ctl 1 set -g g RetainEntries=100
 	is "$(lab_in 1 cat /sys/class/raft/g/retain_entries)" 100 "retain_entries in sysfs"
 	is "$(lab_in 1 cat /sys/class/raft/g/snapshot_at)" 20 "snapshot_at in sysfs"
@@ -607,14 +608,14 @@ t_snap_policy() {
 	until_true retained || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
 	until_true last_hundred || fail "what stayed: $(head -n 5 "$TMP/kept" | xargs) ... $(tail -n 2 "$TMP/kept" | xargs)"
 }
-# What is kept can be read, also when the node has started again.
+# Retained commands stay readable after a restart.
 t_snap_retain_restart() {
 	raft_conf g 1 RetainEntries=100
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
 	lines a 1000 | propose g 1 -q -J 8
 	until_true cut_down || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
-	# The no-op of the next start must not be the entry that makes a cut due.
+	# The no-op entry after the restart must not trigger a compaction.
 	cut_down 250 || lines a 20 | propose g 1 -q
 	until_true cut_down 250 || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
 	records 1 >"$TMP/before"
@@ -622,14 +623,14 @@ t_snap_retain_restart() {
 	raft_restart_all_of 1
 	records 1 >"$TMP/after"
 	cmp "$TMP/before" "$TMP/after" || fail "after a restart: $(head -n 1 "$TMP/after"), before: $(head -n 1 "$TMP/before")"
-	# Once more, from there.
+	# Compaction continues after the restart.
 	lines b 1000 | propose g 1 -q -J 8
 	until_true cut_down || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
 	is "$(records 1 | grep -c ' b-1000$')" 1 "the last command"
 }
-# cut_down [N]: the log has N entries at most. It is cut above twice as many as stay, and 64.
+# cut_down [N]: the log has at most N entries. Compaction starts above 2 * RetainEntries + 64.
 cut_down() { [ $(($(raft_get g 1 last) - $(raft_get g 1 first))) -lt "${1:-264}" ]; }
-# All that was applied is so again.
+# Restarts one node, and waits until it has reapplied all its entries.
 raft_restart_all_of() {
 	local last
 	last=$(raft_get g "$1" applied)
@@ -640,7 +641,7 @@ raft_restart_all_of() {
 }
 t "without a state machine what the log keeps is there after a restart" t_snap_retain_restart 1
 
-# By bytes: of a log of 16 MiB, in commands of 30000.
+# Tests RetainBytes with a 16 MiB log and commands of 30000 bytes.
 t_snap_retain_bytes() {
 	local used
 	raft_conf g 1 -s 16M RetainBytes=2M
@@ -651,7 +652,7 @@ t_snap_retain_bytes() {
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	many 300
 	until_true cut_to 4500000 || fail "used: $(log_used)"
-	# What is there is what was to stay, not less.
+	# Compaction must keep about RetainBytes or more.
 	used=$(log_used)
 	[ "$used" -gt 2000000 ] || fail "only $used bytes stayed"
 	at_least 1 last $(($(raft_get g 1 first) + 60)) || fail "from $(raft_get g 1 first) to $(raft_get g 1 last) stayed"
@@ -659,7 +660,7 @@ t_snap_retain_bytes() {
 	ctl 1 set -g g RetainBytes=0 RetainEntries=10
 	many 80
 	until_true cut_to 4000000 || fail "used: $(log_used)"
-	# More than the log holds: it does not get full all the same.
+	# Even with a limit beyond the log's capacity, no command is refused.
 	ctl 1 set -g g RetainEntries=1000000
 	many 700
 }
@@ -668,7 +669,7 @@ log_used() { echo $(($(raft_get g 1 log_size) * 15 / 16 - $(raft_get g 1 log_roo
 cut_to() { [ "$(log_used)" -lt "$1" ]; }
 t "without a state machine the log is cut by bytes, and never full" t_snap_retain_bytes
 
-# second_node LOGSIZE SETTING: node 2 waits to be added.
+# second_node LOGSIZE SETTING: starts node 2 without a member list, ready to be added.
 second_node() {
 	mkdir -p "$RAFT_DIR/n2"
 	printf '[Group]\nNode = 2\nListen = 10.77.0.2:7000\nLog = %s\nLogSize = %s\n%s\n' \
@@ -676,8 +677,8 @@ second_node() {
 	ctl 2 up "$RAFT_DIR/n2/g.conf" 2>/dev/null
 }
 
-# small_newcomer: the log of node 2 will be full before the entry that adds it, so it can
-# take no snapshot. The log of node 1 has copies, too.
+# small_newcomer: node 2's log will fill up before the entry that adds the node, so it cannot take a
+# snapshot itself. Node 1's log also contains a duplicate command.
 small_newcomer() {
 	local session i
 	cluster g 1 -s 8M RetainEntries=100000 SnapshotAt=100
@@ -704,7 +705,7 @@ t_snap_small_newcomer() {
 }
 t "a new node with a small log catches up, and the leader keeps its commands" t_snap_small_newcomer 2
 
-# This leader gives up on a new voter before the pause after a failed snapshot is over.
+# With this timeout, the leader would give up on the new voter before a failed snapshot is retried.
 t_snap_small_voter() {
 	RAFT_ET=150ms small_newcomer
 	member 1 add "$(where 2)" >/dev/null 2>&1 &
@@ -729,8 +730,8 @@ t "a leader drops no retained command for a forwarded one that never fits" t_sna
 t_snap_never_fits_replicated() { never_fits_at 2 1 32M 1M; }
 t "... nor does a follower for one of its leader" t_snap_never_fits_replicated 2
 
-# late_joiner SETTING COMMANDS: node 2 keeps commands from before its first configuration. It can
-# take no snapshot there. COMMANDS proposes half as much as it keeps.
+# late_joiner SETTING COMMANDS: node 2 retains commands that precede its first configuration entry,
+# where it cannot take a snapshot. Each call of COMMANDS proposes half of the retention limit.
 late_joiner() {
 	cluster g 1 -s 32M
 	for _ in 1 2 3 4; do $2; done
@@ -757,7 +758,7 @@ megabyte() { yes "$(printf '%032000d' 0)" | head -n 32 | propose g 1 -q; }
 t_snap_retain_bytes_joined() { late_joiner RetainBytes=2M megabyte; }
 t "a node that joined keeps its bytes over a restart" t_snap_retain_bytes_joined 2
 
-# No command is refused here, for there is none: each new leader writes a no-op.
+# Only the no-op entries of new leaders fill this log, so no refused command triggers compaction.
 t_snap_retain_elections() {
 	local i
 	cluster g 2 -s 1M RetainEntries=100000 SnapshotAt=100
@@ -776,8 +777,8 @@ t_snap_retain_elections() {
 }
 t "without a state machine a log is cut that elections have filled" t_snap_retain_elections 2
 
-# RetainEntries larger than what the log holds of large commands, while several clients fill
-# it faster than it is cut: they wait, nobody is told that it is full.
+# RetainEntries exceeds the log's capacity, and several clients write faster than the log is
+# compacted. They must block instead of getting "log is full".
 t_snap_retain_full() {
 	local i
 	raft_conf g 1 -s 8M RetainEntries=100000 SnapshotAt=90
@@ -788,13 +789,13 @@ t_snap_retain_full() {
 		ns 1 "$RAFT_TOOLS/raft-bench" propose -g g -t 8 -s 60K -n 60 --json >"$TMP/bench" ||
 			fail "a proposal was refused: $(cat "$TMP/bench")"
 	done
-	# Twice at least it has gone round.
+	# 270 of these commands are about twice the size of the log.
 	at_least 1 last 270 || fail "last index $(raft_get g 1 last): $(cat "$TMP/bench")"
 	until_true many 1 || fail "the log stays full: $(log_used) bytes of $(raft_get g 1 log_size)"
 	raft_down g 1
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
-	# It never stays full, however soon it is cut.
+	# The log must not stay full with an earlier compaction threshold either.
 	ctl 1 set -g g SnapshotAt=50
 	for i in $(seq 10); do
 		until_true many 30 || fail "the log stays full: $(log_used) bytes of $(raft_get g 1 log_size)"
@@ -813,7 +814,7 @@ t_snap_retain_wraps() {
 }
 t "a small log keeps the retained commands, wherever they are in the ring" t_snap_retain_wraps 1
 
-# All is proposed at a node that follows, so the leader refuses nobody, and each log fills up.
+# All commands come through a follower, so the logs fill up without a refusal on the leader.
 t_snap_retain_forwarded() {
 	cluster g 3 -s 2M RetainEntries=100000 SnapshotAt=100 ProposeTimeout=60s
 	head -c 61440 /dev/zero | tr '\0' x >"$TMP/x"
@@ -823,9 +824,9 @@ t_snap_retain_forwarded() {
 }
 t "a log that others fill is cut, too" t_snap_retain_forwarded
 
-# Nothing reaches the disk for a while, so nothing can be cut. Who must not wait is told to try
-# again, and all others wait; where a state machine has to bring a snapshot all are told so,
-# once the entries are written.
+# A stalled disk prevents compaction. With retention, non-blocking writers get EAGAIN, and the
+# others block. Without retention, writers get "log is full", but only once the queued entries are
+# written.
 t_snap_retain_waits() {
 	local fault pid
 	raft_conf g 1 -s 2M RetainEntries=100000 SnapshotAt=50 ProposeTimeout=600s
@@ -852,7 +853,7 @@ t_snap_retain_waits() {
 	until_true says_full || fail "it is never full: $(cat "$TMP/err")"
 	if wait $pid; then fail "it was full, and all was taken"; fi
 }
-# One that has room waits for its commit, and is ended.
+# Succeeds if a non-blocking write gets EAGAIN. An accepted write blocks until timeout(1) kills it.
 would_block() {
 	! timeout 3 nsenter --net=/run/netns/n1 dd if="$TMP/x" of=/dev/raft oflag=nonblock conv=notrunc bs=61440 count=1 2>"$TMP/dd" &&
 		grep -q "temporarily unavailable" "$TMP/dd"
@@ -860,7 +861,7 @@ would_block() {
 says_full() { grep -q "log is full" "$TMP/err"; }
 t "a log that the kernel cuts by itself is waited for, another one is full" t_snap_retain_waits
 
-# last_hundred: they are of the last round, which eight proposed at once, in some order.
+# last_hundred: the log's last 100 commands are all from round 4, in any order.
 last_hundred() {
 	records 1 "$(raft_get g 1 first)" >"$TMP/kept"
 	[ "$(tail -n 100 "$TMP/kept" | grep -cE ' r4-[0-9]+$')" = 100 ]
@@ -885,7 +886,7 @@ t_snap_witness() {
 	}
 	until_true fill_witness || fail "the witness has no snapshot: log_room $(raft_get g 3 log_room) of $(raft_get g 3 log_size)"
 	until_true at_least 3 first 100
-	# Its snapshot has no state, and must not look like an empty one.
+	# A witness's snapshot has no state, and must not be mistaken for an empty state.
 	refused 1 'is a witness' snap 3 --save -
 	ctl 3 tail -g g --no-follow --long >"$TMP/read" 2>&1 || :
 	! grep -q snapshot$'\t' "$TMP/read" || fail "a reader got: $(cat "$TMP/read")"
@@ -895,7 +896,8 @@ t_snap_witness() {
 }
 t "a witness cuts its log by itself" t_snap_witness
 
-# A witness gets only the image.  It would refuse that again and again.
+# A witness gets only the snapshot's image, and would reject a corrupt one forever. So the sender
+# must detect the corruption.
 t_snap_rot_image() {
 	local first i
 	raft_conf g 3 -s 16M

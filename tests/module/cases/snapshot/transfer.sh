@@ -12,8 +12,8 @@ snapshot_again() {
 	snap "$leader" --file "$TMP/state" --index "$(raft_get g "$leader" applied)"
 }
 
-# Leaves node $laggard early in the transfer of the snapshot at index $sending, which would take
-# minutes.
+# slow_transfer: starts sending the snapshot at index $sending to node $laggard, over a link so slow
+# that the transfer would take minutes.
 slow_transfer() {
 	RAFT_ET=3s cluster g 3 -s 32M
 	laggard=$((leader % 3 + 1))
@@ -32,7 +32,7 @@ finish_transfer() {
 	raft_level g 1 2 3
 }
 
-# leader_shows REGEX RAFTCTL_ARGS...
+# leader_shows REGEX RAFTCTL_ARGS...: raftctl's output on the leader must match REGEX.
 leader_shows() {
 	ctl "$leader" "${@:2}" >"$TMP/shown"
 	grep -qE "$1" "$TMP/shown" || fail "$2 lacks '$1': $(cat "$TMP/shown")"

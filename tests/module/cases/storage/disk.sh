@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# disk.sh - real disks, and disks that fail: a node that cannot write says so and stops;
-# the others go on.
+# disk.sh - logs on real and failing disks. A node that cannot write reports the error and stops,
+# and the other nodes continue.
 # machine: vm
 
-# From now on every write, or every access, of a part fails.
+# Makes all further I/O to this device-mapper device fail.
 break_part() {
 	dmsetup suspend --noflush --nolockfs "$1"
 	echo "0 $(dmsetup table "$1" | awk '{ print $2 }') error" | dmsetup load "$1"
@@ -50,7 +50,7 @@ disk_fails() {
 	raft_down g "$victim"
 }
 
-# ext4 on the part; the log is a file there.
+# Creates an ext4 file system for node I's log, and mounts it at /mnt/tI.
 fs_part() {
 	local i=$1
 	part "t$i" $((i * 80)) 64
@@ -102,7 +102,7 @@ t_lost_log() {
 	lines first 20 | propose g 1 -q
 	same_logs g 1 2 3
 	raft_down g 3
-	# Node 3 does not have this; who has it is 1 and 2, of which 2 loses it.
+	# Only nodes 1 and 2 store these commands, and node 2 then loses its log.
 	lines second 20 | propose g 1 -q
 	raft_down g 2
 	ctl 1 down g --no-transfer
@@ -118,7 +118,7 @@ t_lost_log() {
 	once 20 first
 	once 20 second
 	until_true node_let_in 2 || fail "node 2 is not let in"
-	# It counts again.
+	# Node 2 counts toward the quorum again.
 	raft_down g 3
 	lines third 20 | propose g 2 -q
 	same_logs g 1 2
@@ -135,7 +135,7 @@ t_boot_ends() {
 	raft_up g 1 2
 	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
 	move_clock 1000
-	# It has the number of the one that is waited for.
+	# This proposal reuses the serial number of the previous incarnation's pending proposal.
 	echo second | propose g 3 -q
 	wait "$pid" || fail "a command of the boot before is said to be decided"
 	same_logs g 1 2 3
@@ -143,7 +143,7 @@ t_boot_ends() {
 }
 t "a log is deleted, and the clock is behind: what waits is not known" t_boot_ends
 
-# SysRq-u: ext4 still overwrites the open log, and flushes nothing any more.
+# After SysRq-u, ext4 still accepts overwrites of the open log, but no longer flushes them.
 t_emergency_remount() {
 	[ -e /proc/sysrq-trigger ] || lacking um SysRq
 	modprobe ext4 2>/dev/null || :
@@ -156,7 +156,7 @@ t_emergency_remount() {
 	ctl 3 up "$RAFT_DIR/g.conf" --node 3 --log /mnt/tsmall/log 2>&1
 	lines before 10 | propose g 1 -q
 	same_logs g 1 2 3
-	# The note would meet the remount first, and stop the node before its snapshot.
+	# A pending hard state write would fail first, and stop the node before the snapshot.
 	until_true noted 3 /mnt/tsmall/log || fail "the end of the log is not noted"
 	echo u >/proc/sysrq-trigger
 	until_true klog_has 'Emergency Remount complete' || fail "no remount"

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by on_parts and cluster
-# faults.sh - a disk that fails, hangs, lies or decays under a running group (storage/disk.sh
-# has those that are simply gone). Each says what the node says and does, that the others go
-# on and nothing is lost, and that all is well again when the fault is over.
+# faults.sh - disks that fail, hang or corrupt data under a running group (storage/disk.sh covers
+# total failures). The cases check that the node reports the fault, that the others continue without
+# data loss, and that the node recovers when the fault ends.
 # machine: um
 
-# --- One part of the disk per node, which can be told to misbehave ----------
+# --- One device-mapper device per node, for fault injection -----------------
 
-# on_parts: group g of three nodes, each with its log on its own part.
+# on_parts: starts group g with three nodes, each with its log on its own device.
 on_parts() {
 	local i
 	for i in 1 2 3; do part "t$i" $((i * 20)) 16; done
@@ -17,7 +17,7 @@ on_parts() {
 	leader=$(raft_wait_leader g 1 2 3)
 }
 up_part() { ctl "$1" up "$RAFT_DIR/g.conf" --node "$1" --log "/dev/mapper/t$1" 2>&1; }
-# Two who are not $leader: $follower and $third.
+# Sets $follower and $third to the two nodes other than $leader.
 followers() {
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
@@ -25,7 +25,7 @@ followers() {
 }
 
 linear() { echo "0 32768 linear $(the_disk) $(($1 * 20 * 2048))"; }
-# becomes NAME TABLE...: from now on. What is on its way to it hangs meanwhile.
+# becomes NAME TABLE...: replaces the device's table. I/O blocks during the switch.
 becomes() {
 	local name=$1
 	shift
@@ -33,7 +33,7 @@ becomes() {
 	echo "$*" | dmsetup load "$name"
 	dmsetup resume "$name"
 }
-# flaky I FEATURES...: as dm-flakey has them, all the time.
+# flaky I FEATURES...: puts node I's device on dm-flakey, with these features always active.
 flaky() {
 	local i=$1
 	shift
@@ -42,13 +42,13 @@ flaky() {
 }
 mend_disk() { becomes "t$1" "$(linear "$1")"; }
 hang() { dmsetup suspend --noflush --nolockfs "t$1"; }
-# inject I WORD...: for the fault hooks of the module.
+# inject I WORD...: writes a command to the fault injection hooks of node I.
 inject() {
 	local file
 	file=$(hooks "$1")
 	echo "${*:2}" >"$file"
 }
-# fails I ERRNO: it says so, and the others have a leader.
+# fails I ERRNO: node I must report a disk failure with ERRNO, and the others must have a leader.
 fails() {
 	until_true node_failed "$1" || fail "node $1 does not say that its disk failed"
 	is "$(raft_get g "$1" error)" "$2" "errno of node $1"
@@ -56,7 +56,7 @@ fails() {
 	# shellcheck disable=SC2046
 	raft_wait_leader g $(others 3 "$1") >/dev/null
 }
-# Stops a failed node, boots it again and sees that all is there.
+# Restarts a failed node, and checks that all logs are equal.
 back() {
 	raft_down g "$1"
 	up_part "$1"
@@ -98,7 +98,7 @@ t_write_error_leader() {
 }
 t "the leader's writes fail" t_write_error_leader
 
-# A file that was preallocated, copied with holes, on a file system that is full by then.
+# The preallocated log is copied as a sparse file to a file system that then fills up.
 t_no_space() {
 	on_parts
 	followers
@@ -125,7 +125,7 @@ t_no_space() {
 }
 t "a sparse file on a full file system: ENOSPC, and back when there is room" t_no_space
 
-# What is written arrives, but the flush behind it fails (and the next one would not).
+# A write succeeds but its flush fails. The node must stay failed even if flushes work again.
 t_sync_error() {
 	local old
 	cluster g 3
@@ -151,12 +151,12 @@ back_up() {
 }
 t "a flush fails behind the leader's writes" t_sync_error
 
-# Nobody else has it: what was in flight is not acknowledged, and may be there later.
+# With a single node, the command in flight is not acknowledged, but may appear after a restart.
 t_sync_error_alone() {
 	cluster g 1
 	lines before 10 | propose g 1 -q
 	inject 1 sync
-	# A note of the commit index may meet the fault before the command does.
+	# A hard state write of the commit index may hit the fault before the command does.
 	! ctl 1 propose -g g during 2>"$TMP/err" || fail "it was acknowledged"
 	grep -qE 'outcome is UNKNOWN|the group has failed here' "$TMP/err" || fail "it said $(cat "$TMP/err")"
 	until_true node_failed 1 || fail "it does not say that its disk failed"
@@ -169,7 +169,7 @@ t_sync_error_alone() {
 }
 t "a flush fails in a group of one: nothing is acknowledged" t_sync_error_alone 1
 
-# Snapshots in a file system of their own, on a part; @dev is where that is.
+# Starts a node with its snapshots on a separate file system. $dev is the backing "DISK OFFSET".
 slots_on_part() {
 	modprobe ext4 2>/dev/null || :
 	modprobe dm_flakey 2>/dev/null || :
@@ -183,7 +183,8 @@ slots_on_part() {
 	echo state >"$TMP/state"
 }
 
-# The head of a snapshot is in the page cache, its sync failed, and the next one would not.
+# A snapshot's header is only in the page cache, because its writeback failed.
+# A later fsync would succeed without writing it.
 t_snapshot_sync_error() {
 	local at dev
 	slots_on_part
@@ -194,11 +195,11 @@ t_snapshot_sync_error() {
 	! sync -f /mnt/tslots || fail "the head of the snapshot was written"
 	becomes slots "0 $((24 * 2048)) linear $dev"
 	raft_down g 1
-	# Who syncs next may be told, once, what failed before.
+	# The next fsync may report the earlier error once, so try twice.
 	raft_up g 1 || raft_up g 1
 	raft_wait_leader g 1 >/dev/null
 	at=$(raft_get g 1 snapshot)
-	# What it goes on with is what is on the disk.
+	# Remount to drop the page cache: the node must have used the snapshot that is on disk.
 	raft_down g 1
 	umount /mnt/tslots
 	e2fsck -fy /dev/mapper/slots >/dev/null 2>&1 || :
@@ -213,7 +214,7 @@ t_snapshot_sync_error() {
 }
 t "a sync fails behind a snapshot: it is not taken from the page cache" t_snapshot_sync_error 1
 
-# Nothing else happens in the group that could make its owner look.
+# The group is idle, so no other event wakes the owner thread for the retry.
 t_snap_retried() {
 	cluster g 1 RetainEntries=10
 	# A heartbeat would trigger the retry, too.
@@ -226,7 +227,7 @@ t_snap_retried() {
 }
 t "a snapshot of the kernel fails: it is tried again, also at rest" t_snap_retried 1
 
-# unreadable TEXT: the device cannot read the block of the slots that has this text any more.
+# unreadable TEXT: makes I/O fail for the block of the snapshot device that contains TEXT.
 unreadable() {
 	local at
 	at=$(offset_in "$1" /dev/mapper/slots)
@@ -238,7 +239,7 @@ unreadable() {
 	dmsetup resume slots
 }
 
-# The check after the start has long passed.
+# The read error appears long after the snapshot check at startup.
 t_snapshot_unread_later() {
 	local dev
 	slots_on_part
@@ -253,7 +254,7 @@ t_snapshot_unread_later() {
 }
 t "a snapshot cannot be read any more while the node runs: it is damaged" t_snapshot_unread_later 1
 
-# The head of a snapshot is in a block that the device cannot read any more.
+# The snapshot's header is in a block that has become unreadable.
 t_snapshot_unread() {
 	local dev
 	slots_on_part
@@ -273,7 +274,7 @@ t_snapshot_unread() {
 }
 t "a snapshot cannot be read: the node starts without it" t_snapshot_unread 1
 
-# The state is in a file that does not answer: its disk hangs.
+# The source file of a snapshot is on a hung disk.
 t_snap_file_hangs() {
 	local at pid
 	cluster g 1
@@ -286,7 +287,7 @@ t_snap_file_hangs() {
 	head -c 8M /dev/urandom >/mnt/thangs/state
 	umount /mnt/thangs
 	mount -o noatime /dev/mapper/hangs /mnt/thangs
-	# So that it can be opened: all but its bytes is in memory.
+	# Cache the file's metadata but not its data, so that open() works and read() hangs.
 	dd if=/mnt/thangs/state of=/dev/null iflag=direct bs=4096 count=1 status=none
 	trap 'dmsetup resume hangs' EXIT
 	dmsetup suspend --noflush --nolockfs hangs
@@ -331,7 +332,7 @@ t_stall_leader() {
 	old=$leader
 	followers
 	hang "$old"
-	# It has something to write, and notices; what the others have is committed.
+	# The leader notices the hang only when it writes. The followers suffice to commit.
 	lines during 10 | propose g "$old" -q &
 	until_true leads_other "$old" || fail "a leader with a disk that hangs leads on"
 	isnt "$(raft_get g "$old" role)" leader "role of node $old"
@@ -367,7 +368,7 @@ t_stall_follower() {
 }
 t "a follower's disk hangs: the others do not notice" t_stall_follower
 
-# A descriptor that threads share: one of them reads what is on a disk that hangs.
+# Threads share a descriptor. One blocks in a read from a hung disk, which must not block the rest.
 t_stall_reader() {
 	local pid
 	part t1 20 16
@@ -423,7 +424,7 @@ t_late_proposal() {
 }
 t "a proposal whose time is up is readable, or its outcome is unknown" t_late_proposal 1
 
-# The owner stands still with an applied command, and the group is stopped meanwhile.
+# The group is stopped while the owner thread is delayed just after applying a command.
 t_late_stop() {
 	local hook reader writer
 	cluster g 1 ProposeTimeout=300s
@@ -460,7 +461,7 @@ t_late_snapshot() {
 }
 t "a snapshot that is not published yet is not the end of the log" t_late_snapshot
 
-# All namespaces of a machine end in one thread.
+# One kernel thread tears down all network namespaces, so a hung disk must not block it.
 t_stall_namespace() {
 	part t1 20 16
 	raft_conf g 3
@@ -488,7 +489,7 @@ t_slow_follower() {
 	lines during 200 | propose g "$leader" -q
 	is "$(raft_get g "$leader" term)" "$term" "the term"
 	until_true klog_has "the disk of node $follower is slow" || fail "the kernel log does not name the disk"
-	# It is told of while it still runs.
+	# The warning appears while the write is still in flight, so wait for its completion.
 	until_true took_long "$follower" || fail "the slowest write: $(raft_get g "$follower" disk_max_ns) ns"
 	mend_disk "$follower"
 	same_logs g 1 2 3
@@ -496,7 +497,7 @@ t_slow_follower() {
 }
 t "a follower's disk is slow" t_slow_follower
 
-# A device that is pulled out under the group.
+# A follower's device is removed while the group runs.
 t_gone() {
 	on_parts
 	followers
@@ -515,9 +516,9 @@ t_gone() {
 }
 t "a disk disappears, and is plugged in again" t_gone
 
-# --- Decay --------------------------------------------------------------------
+# --- Corruption ---------------------------------------------------------------
 
-# decayed I TEXT: its stopped log has another byte where TEXT is.
+# decayed I TEXT: corrupts the log of the stopped node I at the position of TEXT.
 decayed() {
 	local log=$RAFT_DIR/g.$1.log at
 	at=$(offset_in "$2" "$log")
@@ -526,7 +527,7 @@ decayed() {
 }
 lacks() { [[ $(raft_get g "$1" reach) =~ ^[1-9] ]]; }
 has_all() { [ "$(raft_get g "$1" reach)" = 0 ] && [ "$(raft_get g "$1" lost)" = no ]; }
-# leads_again I: it is as good as any, so the leadership can be handed over to it.
+# leads_again I: node I must get its missing entries back, and then accept a leadership transfer.
 leads_again() {
 	until_true has_all "$1" || fail "node $1 does not get back what it lacks"
 	raft_wait_leader g 1 2 3 >/dev/null
@@ -557,7 +558,8 @@ t_decay() {
 }
 t "a record decays in the middle of a log: it is fetched again" t_decay
 
-# Nobody gives back what only the other one has: it waits, says so, and does not vote.
+# Only the stopped leader has the lost entries. The damaged node must report that it lacks them, and
+# must not vote for the third node, whose log is shorter.
 t_decay_waits() {
 	cluster g 3
 	lines kept 30 | propose g 1 -q
@@ -574,7 +576,7 @@ t_decay_waits() {
 	ctl "$follower" status g | grep -q '^  LACKS    entries' || fail "status does not say so"
 	sleep 5
 	[ -z "$(raft_leader g "$follower" "$third")" ] || fail "a leader without what was acknowledged"
-	# A stop and a start do not make it forget.
+	# The node remembers the loss across a restart.
 	raft_down g "$follower"
 	raft_up g "$follower"
 	lacks "$follower" || fail "it forgot what it lacks"
@@ -587,7 +589,7 @@ t_decay_waits() {
 }
 t "a damaged node does not help to elect who lacks what it had" t_decay_waits
 
-# Two of three have holes, at different places; the third one has everything.
+# Two logs are corrupt at different places, so only the third node can become leader.
 t_decay_two() {
 	cluster g 3
 	lines kept 60 | propose g 1 -q
@@ -604,7 +606,7 @@ t_decay_two() {
 }
 t "two nodes with holes in their logs, and a third one" t_decay_two
 
-# After an orderly stop the end of the log is noted: what is gone there is missed.
+# A clean stop records the end of the log, so a corrupt tail is detected as data loss.
 t_decay_end() {
 	cluster g 3
 	lines kept 30 | propose g 1 -q
@@ -617,7 +619,7 @@ t_decay_end() {
 	once 30 kept
 	leads_again "$follower"
 	raft_down g "$follower"
-	# All of the second half, headers and all.
+	# Zero the tail of the log, including the record headers.
 	dd if=/dev/zero of="$RAFT_DIR/g.$follower.log" bs=512 conv=notrunc status=none \
 		seek=$(($(offset_in kept-20 "$RAFT_DIR/g.$follower.log") / 512)) count=200
 	raft_up g "$follower"
@@ -628,7 +630,7 @@ t_decay_end() {
 }
 t "the end of a log decays" t_decay_end
 
-# In the last write before a crash: a hard state has noted it, so it is no torn write.
+# The last write before a crash is corrupted. The hard state covers it, so it is not a torn write.
 t_decay_last() {
 	cluster g 3
 	lines kept 30 | propose g 1 -q
@@ -669,7 +671,7 @@ t_decay_state() {
 }
 t "term and vote decay: the node is let in by a leader" t_decay_state
 
-# A block in the middle that the device cannot read; writing mends it, as disks do.
+# A block in the middle of the log is unreadable. The node recovers once the block can be rewritten.
 t_unread() {
 	local at i
 	on_parts
@@ -687,7 +689,7 @@ t_unread() {
 	dmsetup resume "t$follower"
 	up_part "$follower"
 	klog_has 'unreadable block' || fail "the kernel does not say what it cannot read"
-	# What is fetched cannot be written there, and that is a failure like any other.
+	# Writing the fetched entries to the bad block fails, which stops the node.
 	fails "$follower" 5
 	mend_disk "$follower"
 	back "$follower"
@@ -696,7 +698,7 @@ t_unread() {
 }
 t "a block cannot be read: its entries are fetched when it can be written" t_unread
 
-# A controller that spoils a byte of whatever it writes.
+# Simulates a controller that corrupts one byte of every write.
 t_spoils() {
 	on_parts
 	followers
@@ -717,9 +719,9 @@ t_spoils() {
 }
 t "a disk that spoils what it writes is found out at the next start" t_spoils
 
-# --- What cannot be read back --------------------------------------------------
+# --- Entries that cannot be read back ------------------------------------------
 
-# The leader's disk does not give back what a member lacks, and what has left the memory.
+# A follower needs entries that the leader has evicted from memory and cannot read from its disk.
 t_unread_back() {
 	local old
 	window_cluster 3
@@ -745,7 +747,7 @@ no_failures() {
 }
 t "what a member lacks cannot be read back: another one leads, and it catches up" t_unread_back
 
-# What is applied but not on this disk yet stays in memory, however little that may be.
+# Entries that are applied but not yet durable here stay in memory, however low Memory is.
 # A stalled disk acknowledges nothing, so the commands must fit into the first congestion window.
 t_window_undurable() {
 	cluster g 3 -s 32M Memory=1 SnapshotAt=100
@@ -764,7 +766,7 @@ window_ahead() {
 }
 t "what is applied and not on the disk stays in memory" t_window_undurable
 
-# --- A fault that other groups and paths must not share ----------------------
+# --- Faults that must not affect other groups or peers -----------------------
 
 # With fault hooks the shared workqueue has four workers, not hundreds.
 t_reads_hang() {
@@ -783,7 +785,7 @@ t_reads_hang() {
 		lines a 3 | propose "h$i" 1 -q
 		raft_level "h$i" 1 2
 		raft_down "h$i" 2
-		# More than the leader can have read ahead before its disk hangs.
+		# Write more than the leader can read ahead before its disk hangs.
 		ns 1 "$RAFT_TOOLS/raft-bench" propose -g "h$i" -s 32K -n 16 >/dev/null
 	done
 	sleep 3
@@ -804,7 +806,7 @@ t "reads of four groups hang: a group on another disk still brings a member up t
 
 queued() { [ "$(ns "$1" tc -s qdisc show dev stuck | sed -nE 's/.*backlog [^ ]+ ([0-9]+)p.*/\1/p')" -ge "$2" ]; }
 
-# A second network card has a link, and sends nothing.
+# The route to one follower uses a second NIC, which has carrier but never transmits.
 t_queue_stalls() {
 	RAFT_ET=5s cluster g 3 Heartbeat=100ms
 	followers
@@ -817,7 +819,8 @@ t_queue_stalls() {
 	EOF
 	ns "$leader" tc qdisc add dev stuck root tbf rate 8bit burst 1600 limit 32mb
 	ip -n "n$leader" route add "10.77.0.$third/32" dev stuck
-	# As many as fq_codel keeps. Such heartbeats leave a kernel with KASAN no time to commit.
+	# Queue 10240 packets, which is fq_codel's limit. Restore the heartbeat interval afterwards,
+	# or a KASAN kernel has no time to commit.
 	ctl "$leader" set -g g Heartbeat=1ms
 	# The queue cannot be full any sooner, and polling it is expensive.
 	sleep 10

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# filesystems.sh - a log among backups, other sector sizes, and copy-on-write file systems.
+# filesystems.sh - a log's mtime (for backups), other sector sizes, and copy-on-write file systems.
 # machine: vm
 
 # mounted TYPE MIB: a new file system at /mnt/tfs, which gets the logs.
@@ -13,7 +13,7 @@ mounted() {
 	RAFT_LOG=/mnt/tfs/log
 }
 
-# rsync compares the size, and the time in seconds.
+# rsync detects changes by the size and by the mtime in whole seconds.
 t_log_times() {
 	local step before
 	mounted ext4 8

@@ -11,7 +11,7 @@ is_locked() { ! flock -n "$@" true; }
 t_udev_whole_disk() {
 	[ "$LAB_GUEST" != installed ] || skip "this machine has its own udev"
 	modprobe dm_delay
-	# In simulated time, only a disk's latency makes a probe last.
+	# In simulated time, udev's probe takes no time unless the disk has latency.
 	truncate -s 4M "$TMP/image"
 	dmsetup create slow --table "0 8192 delay $(losetup --find --show "$TMP/image") 0 50"
 	disk=$(losetup --find --show --direct-io=on /dev/mapper/slow)

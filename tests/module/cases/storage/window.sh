@@ -1,15 +1,15 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# window.sh - logs that are longer than their memory (Memory in raft.conf): what has
-# left it is read from the disk, for members that lag, for readers, at a restart.
+# window.sh - logs that exceed the Memory setting. Evicted entries are read back from disk for
+# lagging members, for readers, and at a restart.
 # machine: um
 
-WINDOW_N=${WINDOW_N:-6000}	# commands; the lines of window_text
+WINDOW_N=${WINDOW_N:-6000}	# number of commands that most cases propose
 
-# window_small I: node I's figure is what its setting says, but for what is on its way.
+# window_small I: node I's memory use is within its 64 KiB limit, plus slack for entries in flight.
 window_small() { [ "$(raft_get g "$1" memory_used)" -le $((64 * 1024 + 128 * 1024)) ]; }
-# window_slab: KiB of unreclaimable slab of this machine, after a rest.
+# window_slab: waits a second, and prints this machine's unreclaimable slab in KiB.
 window_slab() { sleep 1; awk '/^SUnreclaim:/ { print $2 }' /proc/meminfo; }
 
 t_window_bounded() {
@@ -21,7 +21,7 @@ t_window_bounded() {
 	until_true window_small 1 || fail "$(raft_get g 1 memory_used) bytes are in memory"
 	until_true window_moved 1 || fail "in memory from $(raft_get g 1 window) of $(raft_get g 1 last) on"
 	after=$(window_slab)
-	# In memory they would be WINDOW_N times more than 1 KiB. What was freed stays with KASAN.
+	# Without eviction, each command would take over 1 KiB. KASAN quarantines freed memory.
 	[ $((after - before)) -lt $((WINDOW_N / 3)) ] || grep -qw kasan_report /proc/kallsyms ||
 		fail "$((after - before)) KiB more after $WINDOW_N commands"
 	is "$(lab_in 1 cat /sys/class/raft/g/memory)" 65536 "memory in sysfs"
@@ -29,16 +29,16 @@ t_window_bounded() {
 	ctl 1 status g | grep -q "^  memory   entries [0-9]* and later, .* of 64.* KiB" || fail "status: $(ctl 1 status g)"
 	{ window_text w 500; window_text x "$WINDOW_N"; } >"$TMP/want"
 	window_read 1 | cmp - "$TMP/want"
-	# From the middle of what has left, and over the border.
+	# Start reading among the evicted entries, and continue into those in memory.
 	window_read 1 $((WINDOW_N / 2 + 502)) | cmp - <(tail -n +$((WINDOW_N / 2 + 501)) "$TMP/want")
-	# A restart with a log that is longer than the memory.
+	# Restart with a log that exceeds the memory limit.
 	raft_down g 1
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
 	until_true window_small 1 || fail "$(raft_get g 1 memory_used) bytes are in memory after a restart"
 	until_true window_moved 1 || fail "in memory from $(raft_get g 1 window) of $(raft_get g 1 last) on after a restart"
 	window_read 1 | cmp - "$TMP/want"
-	# And once more, with what came since.
+	# Append more commands, and restart again.
 	window_fill 1 y 300
 	window_text y 300 >>"$TMP/want"
 	raft_down g 1
@@ -59,7 +59,7 @@ t_window_returns() {
 	is "$(raft_get g 1 window)" 1 "first index in memory"
 	ctl 1 snapshot g --empty >/dev/null
 	after=$(window_slab)
-	# What an owner keeps for other groups is 1 MiB.
+	# The owner thread keeps 1 MiB of freed memory for other groups.
 	[ $((after - before)) -lt 1700 ] || grep -qw kasan_report /proc/kallsyms ||
 		fail "$((after - before)) of $((full - before)) KiB stay in memory"
 }
@@ -67,7 +67,7 @@ t "memory of a log that is cut is given back" t_window_returns 1
 
 t_window_short() {
 	cluster g 1 -s 4M
-	# As dense as records can be: less than half of the file.
+	# Batching packs these records so densely that they fill less than half of the file.
 	lines short-command 10000 | propose g 1 -q -b 64
 	raft_down g 1
 	raft_up g 1
@@ -90,7 +90,7 @@ t_window_lagging() {
 	raft_level g 1 2 3
 	until_true window_small "$slow" || fail "the follower has $(raft_get g "$slow" memory_used) bytes in memory"
 	for i in 1 2 3; do window_is $i a "$WINDOW_N"; done
-	# It did not come by a snapshot.
+	# The follower must have caught up from the log, without a snapshot.
 	is "$(raft_get g "$slow" snapshot)" 0 "index of the follower's snapshot"
 }
 t "a member that lags gets what only the leader's disk has" t_window_lagging
@@ -101,13 +101,13 @@ t_window_live() {
 	window_fill 1 a 3000
 	is "$(raft_get g 1 window)" 1 "first index in memory"
 	ctl 1 set -g g Memory=1
-	# Nothing stays but what may not leave.
+	# With Memory=1, every entry is evicted as soon as possible.
 	window_fill 1 b 100
 	window_last() { [ "$(raft_get g 1 memory_used)" -le 4096 ]; }
 	until_true window_last || fail "$(raft_get g 1 memory_used) bytes are in memory"
 	{ window_text a 3000; window_text b 100; } >"$TMP/want"
 	window_read 1 | cmp - "$TMP/want"
-	# Readers that follow while entries leave at once.
+	# A reader follows the log while entries are evicted at once.
 	ctl 1 tail -g g --from 1 >"$TMP/follow" &
 	i=$!
 	window_fill 1 c 3000
@@ -128,17 +128,17 @@ t_window_snapshot() {
 	raft_level g 1 2 3
 	at=$(($(raft_get g "$leader" applied) - 1500))
 	until_true window_moved "$leader" || fail "nothing has left"
-	# Of an index that left long ago: the image is made from the log on disk.
+	# This index was evicted long ago, so the snapshot's image is built from the log on disk.
 	is "$(echo "state at $at" | ctl "$leader" snapshot g --file - --index "$at")" "$at" "index of the snapshot"
 	is "$(raft_get g "$leader" first)" $((at + 1)) "first index of the log"
-	# Its image is that of the other nodes at this index, byte for byte.
+	# All nodes must build the same image for this index.
 	for i in 1 2 3; do
 		[ "$i" = "$leader" ] || echo "state at $at" | ctl "$i" snapshot g --file - --index "$at" --no-compact >/dev/null
 	done
 	for i in 1 2 3; do "$RAFT_TOOLS/raftdump" --json "$(window_slot $i "$at")" | grep -o '"id":[^,]*' >"$TMP/id.$i"; done
 	cmp "$TMP/id.1" "$TMP/id.2"
 	cmp "$TMP/id.1" "$TMP/id.3"
-	# And once more, from that one on, with a restart in between.
+	# After a restart, take a second snapshot that builds on the first.
 	raft_down g "$leader"
 	raft_up g "$leader"
 	leader=$(raft_wait_leader g 1 2 3)
@@ -148,7 +148,7 @@ t_window_snapshot() {
 	raft_level g 1 2 3
 	for i in 1 2 3; do window_read $i | tail -n 50 | cmp - <(window_text b 50) || fail "other commands behind it at $i"; done
 }
-# window_slot I INDEX: file of node I's snapshot of this index.
+# window_slot I INDEX: prints the path of node I's snapshot at INDEX.
 window_slot() {
 	local f
 	for f in "$RAFT_DIR"/g."$1".snap.?; do
@@ -162,7 +162,7 @@ t_window_cut() {
 	cluster g 1 -s 32M Memory=1 SnapshotAt=100
 	lines a 4000 | propose g 1 -q
 	until_true window_moved 1 || fail "nothing has left"
-	# A reader in the middle of what is on the disk is overtaken by a cut.
+	# Compaction overtakes a reader of evicted entries.
 	at=$(raft_get g 1 applied)
 	probe 1 overtaken g || rc=$?
 	is $rc 0 "exit code of the probe"
@@ -171,13 +171,13 @@ t_window_cut() {
 t "a reader of what is on the disk is overtaken by a cut" t_window_cut 1
 
 t_window_results() {
-	# A state machine that lags by more than the memory gives results all the same.
+	# A lagging state machine can report results for evicted entries.
 	cluster g 1 -s 32M Memory=1 SnapshotAt=100
 	window_fill 1 a 1000
 	until_true window_moved 1 || fail "nothing has left"
 	ctl 1 applied -g g 500
 	echo result | ctl 1 applied -g g 501 --result -
-	# The no-op of the leader is no command.
+	# Index 1 is the leader's no-op, which cannot have a result.
 	refused 1 'Invalid argument|not' ctl 1 applied -g g 1 --result - </dev/null
 	refused 1 'Invalid argument|not' ctl 1 applied -g g 100000
 }
@@ -192,7 +192,7 @@ t_window_copies() {
 	is "$(raft_get g 1 last)" $((at + 6)) "last index: the copies are in the log"
 	window_fill 1 a 300
 	until_true window_moved 1 || fail "nothing has left"
-	# The disk does not know which were copies.
+	# Duplicates are not marked on disk, but readers must still skip them.
 	is "$(window_read 1 | grep -c once)" 3 "commands of the session"
 	is "$(window_read 1 | head -n 3 | xargs)" "once-1 once-2 once-3" "their order"
 	raft_down g 1
@@ -201,7 +201,7 @@ t_window_copies() {
 	until_true window_moved 1 || fail "nothing has left after a restart"
 	is "$(window_read 1 | head -n 3 | xargs)" "once-1 once-2 once-3" "the commands after a restart"
 	window_read 1 | tail -n +4 | cmp - <(window_text a 300) || fail "other commands behind them"
-	# The session goes on where it was.
+	# The session keeps its serial number across the restart.
 	ctl 1 propose -g g --session "$s" --serial 3 again >/dev/null
 	refused 3 'has a later command' ctl 1 propose -g g --session "$s" --serial 2 again
 	ctl 1 propose -g g --session "$s" --serial 4 once-4 >/dev/null
@@ -209,7 +209,7 @@ t_window_copies() {
 }
 t "copies are not applied once more when they come from the disk" t_window_copies 1
 
-# Readers at the end of the log, where entries leave the memory as soon as they are applied.
+# Readers follow the end of the log, where entries are evicted as soon as they are applied.
 t_window_readers() {
 	local i pids=()
 	cluster g 1 -s 32M Memory=1 SnapshotAt=100

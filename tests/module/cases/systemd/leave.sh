@@ -68,7 +68,7 @@ t_unit_leave_stuck() {
 	keeper=$(at 1 'systemctl show -P MainPID raft-lead@demo')
 	refused 1 'have not ended' systemd_on 1 'raftctl leave demo --force'
 	is "$(at 1 'systemctl show -P MainPID raft-lead@demo')" "$keeper" "the keeper"
-	# Without its record, the service is found to be stuck only after the stop of its unit.
+	# Without this file, leave detects the stuck service only after it has stopped the unit.
 	at 1 'rm /run/raft/demo.1.service'
 	refused 1 'have not ended' systemd_on 1 'raftctl leave demo'
 	is_member 1

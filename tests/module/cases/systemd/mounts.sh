@@ -11,7 +11,8 @@ data_disk() {
 	unit_file "$1" var-lib-raft.mount '[Mount]' "What=$TMP/node$1/lib" Where=/var/lib/raft Options=bind
 	at "$1" 'systemctl stop var-lib-raft.mount'
 }
-# after_mounting I COMMAND: it is refused without a trace, and works once the advice is followed.
+# after_mounting I COMMAND: COMMAND must fail without creating files, and work after the mount that
+# its error message recommends.
 after_mounting() {
 	local files='find /etc/raft /var/lib/raft -type f' before
 	before=$(at "$1" "$files")

@@ -8,12 +8,12 @@
 
 IDLE=('[Service]' 'ExecStart=/bin/sleep infinity')
 
-# printed PAGE START: the first command of the page that begins so, in its text or in an example.
+# printed PAGE START: prints the first command on this page of the manual that begins with START.
 printed() {
 	grep -ozP "\`\`\K$2[^\`]*|\n +\K$2.*" "$TOP/Documentation/$1.rst" | head -zn 1 | tr '\n\0' ' \n' | grep . ||
 		echo "echo '$1 has no $2'; false"
 }
-# follow I PAGE START
+# follow I PAGE START: runs that command from the manual on machine I.
 follow() { at "$1" "$(printed "$2" "$3")"; }
 waiting_app() { unit_file 1 app.service "$(example Documentation/operate/start-stop.rst systemd 1)" "${IDLE[@]}"; }
 
@@ -86,7 +86,7 @@ t_recipe_timers() {
 	follow 1 operate/backup 'systemctl enable'
 	follow 1 operate/monitoring 'systemctl enable'
 	at 1 'systemctl start raft-backup@demo; raftdump --check /var/backups/raft/demo.???.backup; sleep 5'
-	# The sandbox must hide nothing.
+	# The sandboxed unit must export the same metrics as a plain raftctl.
 	at 1 "diff <(raftctl metrics | cut -d' ' -f1) <(cut -d' ' -f1 $metrics); grep 'running.* 1\$' $metrics"
 	install -d -o nobody -m 700 $folder
 	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]' Environment=DIRECTORY=$folder

@@ -36,7 +36,7 @@ t_unit_left_alone() {
 	done
 	at 1 'systemctl disable raft@demo; raftctl up demo; raftctl down demo; systemctl enable raft@demo'
 	unit_is 1 inactive raft@demo
-	# The unit of the first release.
+	# Use the ExecStart line of the first release's unit.
 	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStart= 'ExecStart=raftctl up %i'
 	at 1 'timeout 20 systemctl start raft@demo; systemctl stop raft@demo'
 	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStartPre=false Restart=no
