@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# address.sh - a second network for an address that moves, its client, and the judge of what the
-# client saw. Source this file.
+# address.sh - a second network for a floating address, a client on it, and a checker for the
+# replies that the client got. Source this file.
 #
 # Node I has 10.88.0.I and fd88::I on eth1, whose switch port is sI. Node 4 is the client. The group
 # uses eth0, so the client still reaches a node that is cut off from the group.
@@ -35,16 +35,17 @@ ask() {
 	nsenter --net=/run/netns/n4 "$RAFT_TOOLS/module-asker" "$@" >>$ANSWERS &
 }
 
-# holder_at I [OPTION...]: becomes a keeper of the addresses at node I.
+# holder_at I [OPTION...]: execs raftctl lead for the floating addresses on node I.
 holder_at() { exec nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/raftctl" lead g "${ADDRESSES[@]}" "${@:2}"; }
 
-# answered_twice: a line for each request that two nodes have answered.
+# answered_twice: prints each request that two nodes have answered.
 answered_twice() {
 	awk 'round[$2] == $1 && node[$2] != $3 { print $2, "at", $1, "ms: nodes", node[$2], "and", $3 }
 		{ round[$2] = $1; node[$2] = $3 }' $ANSWERS
 }
 
-# answered_by_other NODE: another node has answered a ping within half a second; it is $at.
+# answered_by_other NODE: succeeds if another node answered a ping in the last half second, and sets
+# $at to that node.
 answered_by_other() {
 	local up last
 	sleep 0.4

@@ -14,8 +14,8 @@ top_says() { until_true top_has "$@" || fail "top lacks '$3' for node $2: $(cat 
 # scrape I...: records the metrics of these nodes before a fault.
 scrape() { local i; for i; do ctl "$i" metrics >"$TMP/metrics.$i"; done; }
 
-# alert_fires I ALERT [LABEL=VALUE...]: ALERT is quiet for the last scrape of node I, and fires for
-# its present metrics. host.sh has alerts.py judge this after the boot, with a result of its own.
+# alert_fires I ALERT [LABEL=VALUE...]: ALERT must be quiet for the last scrape of node I, and fire
+# for its current metrics. alerts.py checks this after the guest exits, as a separate TAP result.
 alert_fires() {
 	local dir
 	dir=$(mktemp -d "$LAB_OUT/alert.XXXXXX")
@@ -25,8 +25,8 @@ alert_fires() {
 }
 alert_quiet() { alert_fires "$1" "!$2" "${@:3}"; }
 
-# diagnosed I NODE 'WORD' 'REGEX': once top at node I shows WORD for NODE, every later look gives this
-# diagnosis: top, status, the metrics, and a recording of five election timeouts.
+# diagnosed I NODE 'WORD' 'REGEX': waits until raftctl top on node I shows WORD for NODE. The
+# status, the metrics and a recording of five election timeouts must then give the same diagnosis.
 diagnosed() {
 	local state=${3,,} page=$TMP/run.html
 	top_says "$@"

@@ -5,12 +5,13 @@
 # shellcheck disable=SC2034
 NEEDS_LEADER='Grpc-Metadata-Hasleader: true'
 
-# page I PATH [OPTION...], call I PATH JSON [OPTION...]. Any word of four letters is base64.
+# page I PATH [OPTION...] requests PATH from daemon I, and call I PATH JSON [OPTION...] posts to its
+# v3 API. The tests use keys and values of four characters, which are valid base64.
 page() { ns "$1" curl -s -m 600 "http://127.0.0.1:2379/$2" "${@:3}"; }
 call() { page "$1" "v3/$2" -d "${@:3}"; }
 etcdctl_on() { ETCDCTL_API=3 GODEBUG=asyncpreemptoff=1 ns "$1" etcdctl "${@:2}"; }
 
-# daemon I [OPTION...]
+# daemon I [OPTION...]: starts raft-etcd on node I, with its output in $TMP/saidI.
 daemon() {
 	{
 		nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/raft-etcd" "${@:2}" &

@@ -14,7 +14,7 @@ hold() {
 	keeper[$1]=$!
 }
 
-# keepers_up N [OPTION...]: a group with a keeper at each of N nodes.
+# keepers_up N [OPTION...]: starts a group of N nodes, each with a keeper (raftctl lead).
 keepers_up() {
 	local i
 	rm -rf /run/raft
@@ -23,7 +23,7 @@ keepers_up() {
 	for ((i = 1; i <= $1; i++)); do hold $i "${@:2}"; done
 }
 
-# holders N [OPTION...]: likewise, and the client gets answers from $at.
+# holders N [OPTION...]: like keepers_up, but also starts the client. $at is the node that answers.
 holders() {
 	keepers_up "$@"
 	sleep 6
@@ -31,7 +31,7 @@ holders() {
 	moves "the start"
 }
 
-# preferred_holder [OPTION...]: three keepers; the service has started once, on node 1, which has a priority.
+# preferred_holder [OPTION...]: starts three keepers. Node 1 has priority, and must get the service.
 preferred_holder() {
 	local i
 	rm -rf /run/raft
@@ -44,7 +44,7 @@ preferred_holder() {
 	is "$(holder) $(n_starts)" "1 1" "the first holder and the starts"
 }
 
-# forks PID fail|work: in the deadline class, fork() fails with EAGAIN, as it does at TasksMax.
+# forks PID fail|work: under SCHED_DEADLINE, fork() fails with EAGAIN, as it does at TasksMax.
 forks() {
 	if [ "$2" = work ]; then chrt -o -p 0 "$1"; else chrt -d -T 1000000 -P 10000000 -p 0 "$1"; fi
 }
@@ -60,7 +60,7 @@ reports() { until_true state_is "$@" || fail "not $2: $(ctl "$1" lead g --status
 keeper_says() { until_true grep -q -- "$2" "$TMP/keeper.$1" || fail "node $1 does not say '$2': $(tail "$TMP/keeper.$1")"; }
 any_keeper_says() { until_true grep -rqs --include='keeper.*' -- "$1" "$TMP" || fail "no node says '$1'"; }
 client_link() { ip -n labbr link set "s$1" "$2"; }
-# move_to I: the address is on node I.
+# move_to I: moves the address to node I by a leadership transfer.
 move_to() { [ "$at" = "$1" ] || { ctl "$1" transfer g "$1" >/dev/null; moves "a transfer"; }; is "$at" "$1" "the holder"; }
 # stays SECONDS WHEN: the holder keeps the address.
 stays() {
@@ -69,8 +69,8 @@ stays() {
 	answered_by_other 0 || fail "nobody answers $2"
 	is "$at" "$before" "the holder $2"
 }
-# holder: the nodes that have the address, without a client.
+# holder: prints the nodes that have the address on an interface. Needs no client.
 holder() { local i; for i in 1 2 3; do ! has_address $i || echo $i; done; }
 n_starts() { cat "$TMP"/keeper.* | grep -c 'the service starts'; }
-# metric I NAME: its value at node I.
+# metric I NAME: prints the value of this metric on node I.
 metric() { ctl "$1" metrics | sed -n "s/^$2{.*} //p"; }

@@ -15,11 +15,11 @@ names=$(tests/module/plan.py named vm "$@")
 : "${names:?these are long cases: name their functions, or set TEST_LONG=1}"
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
-# Seconds for one boot. The long cases take most of them, and KASAN makes all of them slow.
+# Time limit for one boot, in seconds. It allows for the long cases, and for KASAN's slowdown.
 limit=3000
 [ -z "${TEST_LONG:-}" ] || limit=9000
 
-# boot NAMES OPTION...
+# boot NAMES OPTION...: runs these cases in one boot of the kernel.
 boot() {
 	# shellcheck disable=SC2086
 	[ -z "$1" ] || tap_include '' tools/lab/boot.sh "$kernel" ${TEST_FAULTS:+--faults} "${@:2}" -o "$out" tests/module/run.sh $1
@@ -29,7 +29,7 @@ if [[ $kernel == um* ]]; then
 	memory=1024 slowdown=1
 	[ "$kernel" = um ] || memory=2048 slowdown=10
 	names=$(tests/module/plan.py named sim "$@")
-	# A busy loop stops simulated time, and with it TEST_LIMIT, so only this limit ends one.
+	# A busy loop stops simulated time and thus TEST_LIMIT, so a wall-clock limit is needed too.
 	boot "$names" -m $memory --time-travel -t $((slowdown * (120 + 15 * $(wc -w <<<"$names"))))
 	names=$(tests/module/plan.py named real "$@")
 	[ "$kernel" != um ] || memory=768

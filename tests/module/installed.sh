@@ -45,7 +45,7 @@ own_root() {
 	cd "$TOP"
 }
 
-# inside DIR CASE...: process 1 of the new namespaces.
+# inside DIR CASE...: runs the cases, as PID 1 of the new namespaces.
 inside() {
 	local program
 	mount -t tmpfs -o mode=755 check "$1"

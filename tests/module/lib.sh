@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# lib.sh - owns how one test of the real module is run, cleaned up after and judged; for
-# run.sh in the guest. A test is a function that leaves by exit status, with set -e; it
-# finds nothing of the tests before it: other namespaces, other logs, the module loaded anew.
+# lib.sh - runs one test of the real module in the guest, cleans up, and reports the result. A test
+# is a function that runs under set -e and fails by its exit status. Each test gets new namespaces,
+# new logs and a freshly loaded module. Sourced by run.sh.
 
 # shellcheck source=tests/tap.sh
 . "$TOP/tests/tap.sh"
@@ -20,19 +20,20 @@ count=0 judged=0 only=()
 
 fail() { echo "$*" >&2; exit 1; }
 is() { [ "$1" = "$2" ] || fail "$3: '$1', not '$2'"; }
-# isnt GOT BAD WHAT: it is something, but not that.
+# isnt GOT BAD WHAT: GOT must be neither empty nor BAD.
 isnt() { [ -n "$1" ] && [ "$1" != "$2" ] || fail "$3: '$1'"; }
 
-# skip WHY: for what this kernel, or this build of the module, cannot do. What all machines of
-# the lab can do and does not work here is a failure.
+# skip WHY: skips a test that this kernel or module build cannot support. If every test machine
+# should have the missing feature, fail instead.
 skip() { echo "$*" >"$TMP/skip"; exit 4; }
-# lacking um|vm WHAT: machines of that kind do not have it.
+# lacking um|vm WHAT: WHAT is missing. Skips the test on that kind of guest and under make
+# check-installed, and fails it elsewhere.
 lacking() {
 	[[ $LAB_GUEST != @($1|installed) ]] || skip "no $2 here"
 	fail "no $2"
 }
 has_kasan() { [[ $(uname -r) == *-raftdbg ]]; }
-# hooks I: the file for the fault hooks of node I of group g.
+# hooks I: prints the path of the debugfs file that injects faults into node I of group g.
 hooks() {
 	local file
 	file=$(grep -l "^node $1\$" /sys/kernel/debug/raft/*-g/progress) || fail "debugfs has no node $1"
@@ -50,7 +51,7 @@ dmsetup() {
 	[ "$1" != create ] || printf '%s\n' "${@:2}" | grep -vm 1 ^- >>"$TMP/mapped"
 }
 
-# klog_has REGEX: the kernel has said so since this test began.
+# klog_has REGEX: the kernel has logged a matching line since this test began.
 klog_has() { klog_since "$count" | grep -E -- "$1" >/dev/null; }
 
 # refused CODE REGEX CMD...: CMD exits with CODE and says why on stderr.
@@ -62,13 +63,13 @@ refused() {
 	grep -qE "$regex" "$TMP/err" || fail "$* said '$(cat "$TMP/err")', not /$regex/"
 }
 
-# all_succeed PID...: a wait for several jobs tells only of the last one, and a bare wait of none.
+# all_succeed PID...: waits for each job, because wait returns at most the last job's status.
 all_succeed() { local pid; for pid; do wait "$pid" || fail "a job exited with $?"; done; }
 
-# probe I ARGS...: module-probe at node I.
+# probe I ARGS...: runs module-probe on node I.
 probe() { local i=$1; shift; ns "$i" "$RAFT_TOOLS/module-probe" "$@"; }
 
-# cluster NAME N [raft_conf's words]: N nodes that have a leader; its id is in $leader.
+# cluster NAME N [raft_conf's arguments]: starts N nodes, waits for an election, and sets $leader.
 cluster() {
 	local i ids=()
 	for ((i = 1; i <= $2; i++)); do ids+=("$i"); done
@@ -77,10 +78,10 @@ cluster() {
 	leader=$(raft_wait_leader "$1" "${ids[@]}")
 }
 
-# others N I: 1 to N without I.
+# others N I: prints the ids 1 to N, except I.
 others() { local i; for ((i = 1; i <= $1; i++)); do [ $i = "$2" ] || printf '%s ' $i; done; }
 
-# lines PREFIX N | propose NAME I [OPTION...]: indexes on stdout.
+# lines PREFIX N | propose NAME I [OPTION...]: proposes N numbered lines, and prints the indexes.
 lines() { seq -f "$1-%g" "$2"; }
 propose() {
 	local name=$1 i=$2
@@ -88,8 +89,8 @@ propose() {
 	ctl "$i" propose -g "$name" "$@" -
 }
 
-# load NAME I...: proposals without end at each, some hundreds a second, so that the log
-# does not fill up; whatever becomes of them, once the first are applied. unload ends it.
+# load NAME I...: keeps proposing on these nodes until unload, ignoring errors. The rate is a few
+# hundred per second, so that the log does not fill up. Returns once the first commands are applied.
 LOADS=()
 load() {
 	local name=$1 i before
@@ -111,17 +112,16 @@ loaded() { local field; raft_read "$1" "$2" applied && [ "$field" -ge "$3" ]; }
 unload() {
 	local pid
 	[ ${#LOADS[@]} != 0 ] || return 0
-	# The loops first, so that they start nothing more; then what is on its way.
+	# Kill the loops first, so that they start no new raftctl processes.
 	kill "${LOADS[@]}" 2>/dev/null || :
 	pkill -KILL -f 'propose -g [a-z]* -q -J 8 -k' || :
 	for pid in "${LOADS[@]}"; do wait "$pid" 2>/dev/null || :; done
 	LOADS=()
 }
 
-# same_logs NAME I...: level, then the same records with index, term, origin and serial.
-# Level is what was read node by node: a command that is still on its way, as one whose
-# caller gave up, may come in between. So one that ends early is read again; what is there
-# on two nodes and differs never comes right.
+# same_logs NAME I...: waits until the nodes have caught up, and compares their records, including
+# index, term, origin and serial. A command in flight may commit between the reads of two nodes, so
+# a shorter log causes a retry. Conflicting records fail the test at once.
 same_logs() {
 	local name=$1
 	shift
@@ -157,8 +157,8 @@ once_any_order() {
 	lines "$2" "$1" | sort | diff - <(grep "^$2-" "$TMP/log" | sort) >&2 || fail "$2 is not there once each"
 }
 
-# acked_there PREFIX FILE: at each index that a proposer was told, in FILE, there is one of its
-# commands; for after same_logs, which leaves $TMP/log.1.
+# acked_there PREFIX FILE: each acknowledged index in FILE must hold a command with PREFIX. Call it
+# after same_logs, which writes $TMP/log.1.
 acked_there() {
 	[ -s "$2" ] || fail "nothing of $1 was acknowledged"
 	is "$(sort "$2" | uniq -d)" "" "indexes that were told twice"
@@ -166,10 +166,10 @@ acked_there() {
 		END { exit bad }' "$TMP/log.1" "$2" >&2 || fail "acknowledged and not there: some of $1"
 }
 
-# patient NAME: nodes 1 to 3 hold no election though $leader is cut off for long.
+# patient NAME: raises the timeouts of nodes 1 to 3, so that a partition causes no election.
 patient() {
 	local i
-	# The leader comes last: its rare heartbeats would be too late for the others.
+	# Change the leader last, or the followers would time out on its slower heartbeats.
 	for i in $(others 3 "$leader") "$leader"; do
 		ctl "$i" set -g "$1" ElectionTimeout=300s ProposeTimeout=600s Heartbeat=500ms
 	done
@@ -177,9 +177,9 @@ patient() {
 	ctl "$leader" read -g "$1" >/dev/null
 }
 
-# readers_together NAME I N: so many at node I, who all wait before the first can be
-# answered; how many rounds the leader sent for them and the node messages: $rounds, $msgs.
-# For a patient group.
+# readers_together NAME I N: queues N read barriers on node I before any can complete. Sets $rounds
+# to the leader's read rounds for them, and $msgs to the messages that node I sent. Call patient
+# first.
 readers_together() {
 	local name=$1 i=$2 pid
 	rounds=$(raft_get "$name" "$leader" read_rounds)
@@ -194,7 +194,7 @@ readers_together() {
 	rounds=$(($(raft_get "$name" "$leader" read_rounds) - rounds))
 }
 
-# threads_wait PID N: so many of its threads sleep in the kernel, killably.
+# threads_wait PID N: exactly N threads of PID are in a killable sleep (state D).
 threads_wait() { [ "$(cat /proc/"$1"/task/*/status 2>/dev/null | grep -c '^State:.D')" = "$2" ]; }
 
 # --- For run.sh ------------------------------------------------------------
@@ -228,13 +228,13 @@ unmount_all() {
 # Removes everything that a test has left. Fails if the module cannot be unloaded.
 cleanup() {
 	local file
-	# A disk that hangs on purpose would keep the module.
+	# An injected disk stall would prevent unloading the module.
 	for file in /sys/kernel/debug/raft/*/fault; do [ ! -e "$file" ] || echo disk-ok >"$file"; done
 	kill_in_namespaces
 	ip -all netns del
 	if [ "$LAB_GUEST" = installed ]; then until_true grep -qx 0 /sys/module/raft/refcnt; else raft_unload; fi || return
 	unmount_all
-	# A recording that was killed leaves its instance.
+	# A killed raftctl record leaves its tracefs instance behind.
 	for file in /sys/kernel/tracing/instances/raftctl*; do [ ! -e "$file" ] || rmdir "$file"; done
 	[ ! -e "$TMP/mapped" ] || tac "$TMP/mapped" | xargs -n 1 dmsetup remove -f >/dev/null 2>&1
 	for file in /sys/block/loop*/loop; do
@@ -247,8 +247,8 @@ klog_mark() { echo "$*" >/dev/kmsg; }
 # The kernel's log since the line that names this test.
 klog_since() { dmesg | awk -v mark="raft-test $1 begins" 'index($0, mark) { n = NR } { l[NR] = $0 } END { for (i = n; i <= NR; i++) print l[i] }'; }
 
-# run_limited FUNC: in a process group of its own, which is ended after TEST_LIMIT seconds.
-# The group ends with the test: else the load of a test that failed would hit all later ones.
+# run_limited FUNC: runs FUNC in its own process group, for at most TEST_LIMIT seconds. The group is
+# always killed afterwards, so that a failed test's background load cannot disturb later tests.
 run_limited() {
 	local pid watch rc=0
 	echo "$1" >"$LOG.running"
@@ -288,16 +288,16 @@ klog_clean() {
 	return $status
 }
 
-# t NAME FUNC [NODES]: one TAP line; there are so many namespaces, default 3.
+# t NAME FUNC [NODES]: runs one test with NODES namespaces (default 3), and prints its TAP line.
 t() {
 	local name="$2: $1" nodes=${3:-3} rc t0=$SECONDS
 	[ ${#only[@]} = 0 ] || [[ " ${only[*]} " == *" $2 "* ]] || return 0
 	count=$((count + 1))
 	klog_mark "raft-test $count begins: $1"
-	# Not before a ||, where set -e would mean nothing in the test.
+	# Do not append || to this call: that would disable set -e inside the test.
 	run_limited "$2" >"$LOG" 2>&1
 	rc=$?
-	# In "$(hooks 1)", skip ends only the subshell. And raftctl has an exit code 4 of its own.
+	# Trust only the skip file: skip may have run in a subshell, and raftctl also exits with 4.
 	if [ -e "$TMP/skip" ]; then rc=4; elif [ $rc = 4 ]; then rc=1; fi
 	cleanup >>"$LOG" 2>&1 || { echo "the module cannot be unloaded" >>"$LOG"; rc=1; }
 	klog_clean >>"$LOG" || rc=1
@@ -318,7 +318,7 @@ t() {
 # while anything computes, which defeats a race, a load or a busy loop.
 realtime() { t "$@"; }
 
-# long NAME FUNC [NODES]: a test that needs a minute: only check-long runs it, and who names it.
+# long NAME FUNC [NODES]: a test that takes a minute. It runs only under check-long, or by name.
 long() { [ -z "${TEST_LONG:-}" ] && [ ${#only[@]} = 0 ] || t "$@"; }
 
 tests_done() {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# mutants.sh [NAME...] - mutants that tests of the module find, in a build with fault
-# hooks: the named test must fail, and must not without the mutant, in as little time. TAP on
+# mutants.sh [NAME...] - checks that the module's tests catch their mutants, in a build with fault
+# hooks. Each test must fail with its mutant, and pass without it under the same time limits. TAP on
 # stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
@@ -11,7 +11,7 @@ export TEST_FAULTS=1 RAFT_PATIENCE=${RAFT_PATIENCE:-20} TEST_LIMIT=${TEST_LIMIT:
 out=build/module-mutants
 mkdir -p $out
 
-# name; the test, as mutants.py says; in words
+# Prints one line per mutant: its name, the test that must catch it, and a description.
 mutants() { tests/mutants/mutants.py list module; }
 
 # try NAME TEST...: the tests run with the mutant NAME, '' for none.
@@ -30,7 +30,7 @@ try() {
 	esac
 }
 
-# in_order TEST...: without a mutant.
+# in_order TEST...: the tests must pass without a mutant.
 in_order() {
 	n=$((n + 1))
 	if (try '' "$@") >$out/none 2>&1 </dev/null; then
@@ -42,7 +42,7 @@ in_order() {
 }
 
 n=0
-# Tests of what is asked for, a line for each boot.
+# Prints the tests of the selected mutants, one line for each boot.
 boots() {
 	mutants | awk -v "some= $* " 'some != "  " && !index(some, " " $1 " ") { next }
 		$2 ~ /^kunit:/ { kunit = "kunit:\n"; next }

@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh [FUNC...] - runs in the guest: the tests of cases/*/*.sh, all in one boot, or the
-# named functions.
-# TAP on stdout; host.sh on the host starts it and says where things are.
+# run.sh [FUNC...] - runs the named tests, or all of cases/*/*.sh, in one boot of the guest.
+# host.sh starts it, with the paths in the environment. TAP on stdout.
 # machine: um -e MEMORY_SECONDS -e WINDOW_N -e STRESS_SEED -e STRESS_SECONDS -e RETENTION_SEEDS
 set -u
 TMP=/run/t LOG=/run/t.log
@@ -22,11 +21,11 @@ touch "$LAB_EXPECT"
 mkdir -p "$TMP"
 only=("$@")
 mapfile -t files < <(grep -lE "$(IFS='|'; echo "${*:-.}")" "$TOP"/tests/module/cases/*/*.sh)
-# Each file has a shell of its own. All of them in one make it ten times as large, and that
-# doubles the cost of each fork under User-mode Linux.
+# Each file runs in its own subshell. Sourcing all files would make the shell ten times as large,
+# which doubles the cost of each fork under User-mode Linux.
 for cases in "${files[@]}"; do
 	: >"$LOG.count"
-	# Not before a ||, where set -e would mean nothing in the tests.
+	# Do not append || to this line: that would disable set -e inside the tests.
 	# shellcheck disable=SC1090
 	(. "$cases"; echo "$count $judged $tap_count $tap_failures" >"$LOG.count")
 	read -r count judged tap_count tap_failures <"$LOG.count" || fail "${cases##*/} ended early"

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# service.sh - owns the service that raftctl lead runs in tests, and its judge. The service is
-# ticker.c, which writes into $TICKS when and where it runs. Source this file.
+# service.sh - the test service for raftctl lead, and a checker for overlapping instances. The
+# service is ticker.c, which logs to $TICKS when and where it runs. Source this file.
 
-# service_at I [OPTION...]: becomes a keeper at node I. Its service ignores SIGTERM, and its
-# process that writes is in a session of its own.
+# service_at I [OPTION...]: execs a keeper on node I. To be hard to stop, the service ignores
+# SIGTERM and runs the ticker in a separate session.
 service_at() {
 	local i=$1
 	shift
@@ -12,10 +12,10 @@ service_at() {
 	exec nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/raftctl" lead g "$@" -- \
 		sh -c 'trap "" TERM; setsid "$0" "$@" & wait' "$RAFT_TOOLS/module-ticker" "$TICKS" "$i"
 }
-# guard_of KEEPER: the process of its guard.
+# guard_of KEEPER: prints the pid of this keeper's guard process.
 guard_of() { pgrep -P "$1" -x raftctl-guard; }
 
-# two: each instance that ran on while a later one did.
+# two: prints each instance of the service that kept running after a later instance had started.
 two() {
 	sort -n "$TICKS" | awk '
 		$2 > last { later[last] = $1; last = $2 }
@@ -23,8 +23,8 @@ two() {
 		END { for (t in node) print "token", t, "ran on node", node[t], "for", for_ms[t], "ms beside a later one" }'
 }
 
-# now_runs: the token and the node of the service as it wrote last; nothing if it did not write
-# for a while.
+# now_runs: prints the fencing token and node of the running service, or nothing if no tick arrives
+# within 0.1 s.
 now_runs() {
 	local before
 	before=$(stat -c %s "$TICKS" 2>/dev/null) || return 0
@@ -32,7 +32,7 @@ now_runs() {
 	[ "$(stat -c %s "$TICKS")" = "$before" ] || tail -n 1 "$TICKS" | cut -d' ' -f2,3
 }
 
-# started TOKEN: it runs with a later token, which is $token then, on node $at.
+# started TOKEN: succeeds if the service runs with a higher token. Sets $token, and $at to its node.
 # shellcheck disable=SC2034 # they are for the tests
 token=0 at=0
 # shellcheck disable=SC2034

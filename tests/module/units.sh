@@ -17,11 +17,11 @@ demo() {
 		at $i 'raftctl join demo 10.77.0.1' <"$TMP/token"
 	done
 }
-# unit_is I STATE UNIT
+# unit_is I STATE UNIT: UNIT on machine I must be in STATE.
 unit_is() { at "$1" "[ \$(systemctl is-active $3) = $2 ]"; }
-# unit_gets I STATE UNIT
+# unit_gets I STATE UNIT: waits up to a minute for UNIT to reach STATE.
 unit_gets() { at "$1" "until [ \$(systemctl is-active $3) = $2 ]; do [ \$SECONDS -lt 60 ]; sleep 2; done"; }
-# unit_file I PATH LINE...: a unit or a drop-in.
+# unit_file I PATH LINE...: installs a unit or a drop-in on machine I.
 unit_file() {
 	printf '%s\n' "${@:3}" | install -D -m 644 /dev/stdin "$TMP/node$1.units/$2"
 	at "$1" 'systemctl daemon-reload'
