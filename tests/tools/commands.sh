@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# commands.sh - how the commands of raftctl are called: by hand, by a shell's completion, by
-# the manual; and what they answer. TAP on stdout.
+# commands.sh - the arguments and output of raftctl's commands, and whether the help, the manual and
+# the shell completion agree with them. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -16,7 +16,7 @@ Id = 1
 Address = 127.0.0.1:7000
 END
 
-# The group is the first word of each command, but for one whose words are text.
+# Each command takes the group as its first argument, except propose, whose arguments are text.
 asked() {
 	fresh
 	# shellcheck disable=SC2086
@@ -58,7 +58,7 @@ for args in '-g demo demo hello' '-- demo hello' 'other hello' 'demo'; do
 	is "$rc $(cat "$tmp/err")" "0 " "nothing to tell: propose $args"
 done
 
-# on_terminal COLUMNS WORDS: runs raftctl there. Stdout and stderr are both in $tmp/out.
+# on_terminal COLUMNS WORDS: runs raftctl on a terminal. Stdout and stderr are both in $tmp/out.
 on_terminal() {
 	# shellcheck disable=SC2016 # the shell that script(1) runs knows $top
 	top=$top TERM=${term:-dumb} run script -qec "stty cols $1 -onlcr; "'LD_PRELOAD=$top/build/standin.so "$top/build/raftctl" '"$2" /dev/null
@@ -70,7 +70,7 @@ has '"demo" is taken for the command itself' "$tmp/out" "... is told on a termin
 run ctl tail --no-follow -f --count 1
 is "$rc $(cat "$tmp/out")" "0 demo" "tail -f"
 
-# Alone it shows people the page for them, and gives scripts the values.
+# Without arguments, raftctl prints the status page on a terminal, and raw fields otherwise.
 fresh
 on_terminal 80 ''
 has '^group demo, node 1: leader in term 1' "$tmp/out" "raftctl alone on a terminal"
@@ -94,7 +94,7 @@ term=xterm on_terminal 80 status
 is "$(tail -n 2 "$tmp/out" | awk '{ print $3 }' | xargs)" "voter voter" "... voters have one name"
 is "$(ctl status | tail -n 2 | awk '{ print $3 }' | xargs)" "follower voter" "... but scripts get the released words"
 
-# column LINE NAME: what dump has there, by its header.
+# column LINE NAME: prints the column NAME of the rows of type LINE, from raftctl dump --header.
 column() {
 	awk -F'\t' -v line="$1" -v name="$2" '$1 == "#" line { for (i = 1; i <= NF; i++) at[$i] = i; n = NF }
 		$1 == line { print NF == n ? $at[name] : "another number of columns" }' "$tmp/out"
@@ -113,8 +113,8 @@ grep -v '^#' "$tmp/out" >"$tmp/rest"
 run ctl dump
 is "$(cat "$tmp/out")" "$(cat "$tmp/rest")" "dump alone has no header"
 
-# What is told of a command, by its help, its manual and the completion, is what it takes.
-# completed WORD...: what the last word can become.
+# The help, the manual and the completion must list the options that each command accepts.
+# completed WORD...: prints the completions of the last word.
 completed() {
 	# shellcheck source=tools/raftctl/raftctl.bash-completion
 	. "$top/tools/raftctl/raftctl.bash-completion"
@@ -150,13 +150,14 @@ for args in transfer 'transfer demo' 'member remove' 'member demote -g demo'; do
 	is "$(LD_PRELOAD=$top/build/standin.so completed $args '')" "1 7" "completion of node ids: $args"
 done
 
-# As cron(8) starts it, before the module is loaded.
+# Run raftctl up with cron's PATH, before the module is loaded.
 fresh
 rm "$STANDIN/device" "$STANDIN/group"
 PATH=/usr/bin:/bin run ctl up "$tmp/demo.conf"
 is "$rc $(calls)" "0 run modprobe raft start demo node 1 log $tmp/demo.log new" "up finds modprobe without sbin in PATH"
 
-# verdicts KERNEL: whether DKMS skips it, the exit code of up, and whether up blames it.
+# verdicts KERNEL: prints whether DKMS skips KERNEL, the exit code of raftctl up, and whether
+# raftctl calls the kernel unsupported.
 verdicts() {
 	local admitted
 	admitted=$(sed -n 's/^BUILD_EXCLUSIVE_KERNEL="\(.*\)"/\1/p' "$top/tools/dist/dkms/dkms.conf")
@@ -179,7 +180,7 @@ fresh
 STANDIN_FORBIDDEN=1 run ctl status
 has 'device policy forbids' "$tmp/err" "a container's device policy is not taken for file permissions"
 
-# insmod does not load what a module needs.
+# insmod does not load a module's dependencies.
 fresh
 rm "$STANDIN/device" "$STANDIN/group"
 printf 'ELF\0license=GPL\0depends=libone,libtwo\0name=raft\0' >"$tmp/raft.ko"
@@ -187,13 +188,13 @@ run ctl up "$tmp/demo.conf" --module "$tmp/raft.ko"
 is "$rc $(calls)" "0 run modprobe libone run modprobe libtwo run insmod $tmp/raft.ko start demo node 1 log $tmp/demo.log new" \
 	"up --module loads what the module needs first"
 
-# An address that is of use only where eth0 is eth0.
+# A link-local address is stored with its interface index, which may differ on other machines.
 fresh
 run ctl member add '4=[fe80::4%lo]:7000'
 is "$rc" 0 "member add: a link-local address"
 has 'lo is number 1 here, and that is stored' "$tmp/err" "... has the number of its interface"
 
-# What concerns all lines is said once.
+# An error that affects all input lines is printed once.
 fresh
 rm "$STANDIN/group"
 run ctl propose - -J 4 < <(printf 'a\nb\nc\nd\n')
@@ -228,7 +229,7 @@ for command in status 'status demo'; do
 	is "$rc $(tail -n 1 "$tmp/err")" "4 raftctl: demo is stopped: start it with raftctl up demo" "no module: $command"
 done
 
-# Where the log was cut, as raftctl(8) has it.
+# raftctl tail shows a compacted log as raftctl(8) describes.
 fresh
 ctl snapshot --empty >/dev/null
 ctl propose -q next
@@ -240,7 +241,7 @@ run ctl tail --no-follow
 is "$(cat "$tmp/out")" next "... and tail prints commands only"
 has 'a snapshot has the commands up to 100' "$tmp/err" "... and tells it"
 
-# What is asked for, and does nothing there.
+# raftctl snapshot --save warns about options that it ignores.
 fresh
 echo state >"$STANDIN/snapshot"
 run ctl snapshot --save "$tmp/copy" --index 90
@@ -257,12 +258,12 @@ TMPDIR=$tmp/none run ctl snapshot --file - --index 90 < <(echo state)
 is "$rc $(calls)" "1 " "snapshot --file - without room for a copy"
 is "$(cat "$tmp/err")" "raftctl: a copy of stdin in $tmp/none: No such file or directory" "... names the folder"
 
-# Identities that a reader of JSON rounds.
+# JSON parsers round 64-bit ids, so the ids are also printed as strings.
 "$top/build/raftmklog" --group 0xa5e41b674276d396 --node 1 --size 1M "$tmp/id.log"
 run "$top/build/raftdump" --json "$tmp/id.log"
 has '"group_id":11953709441258804118,"group_id_hex":"0xa5e41b674276d396"' "$tmp/out" "raftdump --json has ids as text, too"
 
-# All groups at once: one that cannot start keeps no other from it.
+# With --all, a group that fails to start does not block the others.
 fresh
 rm "$STANDIN/group"
 mkdir "$STANDIN/etc" "$tmp/all"
@@ -286,7 +287,7 @@ done
 run ctl down --all
 is "$rc $(calls | grep -o 'stop$')" "0 stop" "down --all"
 
-# showconf is the file again, with the log that the group holds.
+# showconf reproduces the configuration, with the path of the log that the group has open.
 fresh
 rm "$STANDIN/group"
 mkdir "$tmp/state"
@@ -307,7 +308,7 @@ is "$rc $(head -n 1 "$tmp/state/demo.place")" "0 $log" "up --boot notes the log 
 exec 7<&-
 unset STATE_DIRECTORY
 
-# A node that is not let in says now and then what it waits for.
+# While a join is pending, raftctl periodically reports what it waits for.
 fresh
 rm "$STANDIN/group"
 printf '[Group]\nId = 1\nNode = 4\nListen = 127.0.0.1:7000\nLogSize = 1M\nLog = %s\n' "$tmp/new.log" >"$tmp/new.conf"
@@ -323,7 +324,7 @@ run ctl join "$tmp/new.conf" 127.0.0.1:7001
 is "$rc" 1 "join while the old group of that name runs"
 has 'another Id or Node .* raftctl down new first' "$tmp/err" "... says what to do"
 
-# Arguments have no line numbers.
+# Errors in command-line settings must not cite a line number.
 fresh
 while IFS='|' read -r args message; do
 	# shellcheck disable=SC2086
@@ -388,7 +389,7 @@ run ctl checkconf "$tmp/-demo.conf"
 is "$rc" 0 "checkconf of a group -demo"
 has 'only behind --' "$tmp/err" "... says how commands take that name"
 
-# An old module gets no setting that it lacks, whatever its status holds in that place.
+# raftctl must skip settings that an old module lacks, whatever their status fields contain.
 fresh
 printf '[Group]\nId = 1\nNode = 1\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
 echo 'state_gid 5' >"$STANDIN/status"

@@ -11,7 +11,7 @@ shared=$tmp/shared packages=$top/build/packages/old
 guests=() jobs=0
 trap 'power_cut "${!guests[@]}"; rm -rf --one-file-system "$tmp"' EXIT
 
-# must WHAT CMD...: the later steps depend on this one.
+# must WHAT CMD...: ends the script if CMD fails, because the later steps depend on it.
 must() {
 	run "${@:2}"
 	is "$rc" 0 "$1"
@@ -80,7 +80,7 @@ new_machines() {
 	power_on "$@"
 	booted "$@" && on "$*" "apt-get install -y $packages/{linux-image-,raft-module-,raft-tools_}*.deb; sync"
 }
-# eventually CONDITION: a command for a guest.
+# eventually CONDITION: prints a guest command that waits up to a minute for CONDITION.
 eventually() { echo "until $1; do [ \$SECONDS -lt 60 ]; sleep 0.5; done"; }
 
 # writes I PREFIX: each acknowledged command is added to the file "acknowledged".

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# deb-guest.sh SUITE first|second - what a user does with the packages, in the system that
+# deb-guest.sh SUITE first|second - installs, upgrades and removes the packages, in the system that
 # deb-system.sh boots. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
@@ -10,7 +10,7 @@ suite=$1
 export DEBIAN_FRONTEND=noninteractive
 
 check() { is "$1" "$2" "$suite, booted: $3"; }
-# succeeds WHAT CMD...
+# succeeds WHAT CMD...: reports the test WHAT, which passes if CMD exits with 0.
 succeeds() {
 	run "${@:2}"
 	check "$rc" 0 "$1"
@@ -19,7 +19,7 @@ install_packages() { apt-get install -y "$@" "./$version"/raft-{module-,tools_}*
 loaded() { cat /sys/module/raft/version; }
 version_of() { dpkg-deb -f "$1"/raft-tools_*.deb Version; }
 commands() { raftctl tail demo --no-follow | xargs; }
-# Whoever stops them need not wait for that.
+# Waits until no group runs, because the command that stops them may return earlier.
 groups_end() {
 	local end=$((SECONDS + 60))
 	while [ -n "$(ls /sys/class/raft)" ]; do [ $SECONDS -lt $end ] && sleep 0.2 || return; done

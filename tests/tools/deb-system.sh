@@ -8,7 +8,7 @@ set -u
 cd "$top" || exit 2
 suite=${1:?which suite}
 
-# in_chroot NEW: called by mmdebstrap, whose own output is elsewhere.
+# in_chroot NEW: mmdebstrap's hook for the new root NEW. Its TAP goes to a separate file.
 in_chroot() {
 	local new=$1 version
 	inside() { run env DEBIAN_FRONTEND=noninteractive chroot "$new" "$@"; }
@@ -45,7 +45,7 @@ is "$rc" 0 "$suite: a fresh system"
 
 # mmdebstrap may leave this mounted, even twice.
 while umount "$new/dev/pts" 2>/dev/null; do :; done
-# It boots as it is, but for a unit that runs what um.sh is given.
+# The only change to the system is a unit that runs the command passed to um.sh.
 install -m 755 tests/tools/deb-init.sh "$new/lab"
 printf '%s\n' '[Unit]' 'After=multi-user.target' '[Service]' 'ExecStart=/lab' >"$new/etc/systemd/system/lab.service"
 ln -s /etc/systemd/system/lab.service "$new/etc/systemd/system/multi-user.target.wants/"
@@ -53,7 +53,7 @@ run mke2fs -q -t ext4 -d "$new" "$tmp/disk" 4G
 is "$rc" 0 "$suite: its disk"
 rm -rf --one-file-system "$new"
 words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top"
-# The console is the lab's, and nobody has time for housekeeping.
+# Keep getty off the test's console, and skip slow housekeeping jobs.
 for unit in getty.target timers.target e2scrub_reap.service; do words+=" systemd.mask=$unit"; done
 for boot in first second; do
 	tap_include '' tools/lab/um.sh -m 768 -t 900 --disk "$tmp/disk" --append "$words" tests/tools/deb-guest.sh "$suite" $boot

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# deb.sh - the Debian packages: built, and as lintian wants them. TAP on stdout.
+# deb.sh - builds the Debian packages, and checks them with lintian. TAP on stdout.
 #
-#   deb.sh [--long]     also installed, upgraded and removed in fresh systems: deb-system.sh and deb-cluster.sh
+#   deb.sh [--long]     also install, upgrade and remove them in fresh systems
+#                       (deb-system.sh and deb-cluster.sh)
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -15,8 +16,8 @@ run lintian --allow-root --fail-on error,warning build/deb/*.deb
 is "$rc$(cat "$tmp/out")" 0 "lintian is content"
 [ "${1:-}" = --long ] || tap_done
 
-# Those of now in build/packages/old, and in new the same with a later version. The module is for
-# the lab's kernel, which becomes a package, too.
+# build/packages/old gets the current packages, and build/packages/new the same with a later
+# version. The module is built for the User-mode Linux kernel, which is packaged too.
 packages=build/packages KDIR='' KVER='' MODULES=''
 eval "$(tools/lab/kernel.sh um)"
 version=$(dpkg-deb -f build/deb/raft-dkms_*.deb Version)

@@ -11,8 +11,8 @@ sed -n '/^\[Group\]/,/^\.Ed/{/^\.Ed/!{/^Log /!p}}' "$top/tools/raftctl/raft.conf
 run ctl checkconf "$tmp/demo.conf" --node 1
 is "$rc" 0 "the configuration in raft.conf(5)"
 
-# Of the examples, which are indented, without comments and what is the shell's.
-# Not those with lead, create, join or restore, which would change this machine: the guests run them.
+# Extract the raftctl commands from the indented examples, without comments or shell syntax. Skip
+# lead, create, join and restore, which would change this machine: tests in guests run those.
 # shellcheck disable=SC2016 # the documents say $(
 sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "$top"/Documentation/{,*/}*.rst | grep -E '^ {3,}' |
 	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create)|^ *(raftctl:|NOTE) ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/' |

@@ -18,7 +18,7 @@
 #define POLL_MS		20
 #define ARGS_MAX	16
 
-/* A record never spans two pages, so hostfs writes it at once. */
+/* A record never spans two pages, so hostfs writes it in one piece. */
 static struct {
 	int len;
 	char data[2044];

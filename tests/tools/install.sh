@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# install.sh - what make install puts where, and what systemd makes of the units. TAP on
-# stdout.
+# install.sh - checks the installed files, and how systemd and udev interpret them. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -23,11 +22,11 @@ for program in raftctl raftdump; do
 	run env LD_PRELOAD="$tmp/broken.so" "$stage/usr/bin/$program" --help
 	has "libsodium cannot start" "$tmp/err" "$program initializes libsodium"
 done
-# A condition that does not hold is no error to systemctl start.
+# The unit must have no Condition: systemctl start reports success if a condition is false.
 run "$top/build/raftctl" up --boot -- no-such-group
 is "$rc $(grep ^Condition "$units/raft@.service")" "2 " "systemctl start of a group without a file fails"
-# boots UNIT: it is in the first transaction of systemd, which is printed and not carried out.
-# systemd refuses that to root.
+# boots UNIT: prints "yes" if systemd's initial transaction starts UNIT. This uses systemd --test,
+# which refuses to run as root.
 boots() {
 	local user=()
 	[ $EUID != 0 ] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
@@ -41,7 +40,7 @@ if needs "systemctl enable raft@demo starts the group at boot" systemd; then
 	run systemctl --root="$stage" enable raft@demo
 	is "$rc $(cd "$stage/etc/systemd/system" && echo ./*.wants/*)" "0 ./multi-user.target.wants/raft@demo.service ./raft.target.wants/raft@demo.service" \
 		"systemctl enable raft@demo"
-	# Such a link leads to a file that only the stage has.
+	# The link's target exists only in the staging directory, so point the link there.
 	ln -sfn "$units/raft@.service" "$stage/etc/systemd/system/multi-user.target.wants/raft@demo.service"
 	is "$(boots raft@demo.service)" yes "... starts the group at boot"
 	unit=$(sed -n '/-> Unit raft@demo.service:/,/-> Unit /p' "$tmp/boot")
@@ -52,8 +51,8 @@ if needs "systemctl enable raft@demo starts the group at boot" systemd; then
 	is "$(boots raft@demo.service)" yes "a group that raft.target wants starts at boot, too"
 fi
 
-# runs ACTION ROLE FAILED: the command that udev would run for such an event of a group "demo",
-# whose device is a plain folder, in namespaces of its own.
+# runs ACTION ROLE FAILED: prints the command that udev would run for this event of a group "demo".
+# udevadm runs in its own namespaces, with a plain directory as sysfs.
 rules=$stage/usr/lib/udev/rules.d/60-raft.rules
 sys=$tmp/sys
 mkdir -p "$sys/devices/virtual/raft/demo" "$sys/class/raft"

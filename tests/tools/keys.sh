@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# keys.sh - the keys of a group in the hands of raftctl: made, given to the kernel, changed,
-# shown by their ids and never themselves. TAP on stdout.
+# keys.sh - raftctl generates, loads and rotates keys, and shows only their ids. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -22,11 +21,11 @@ Id = 1
 Address = 127.0.0.1:7000
 END
 logs() { find "$tmp" -name '*.log' | wc -l; }
-# keys LINE...: the file that it names.
+# keys LINE...: writes the key file that demo.conf names.
 keys() { printf '%s\n' "$@" >"$tmp/demo.key"; }
-# given: with which keys the kernel was asked last.
+# given: prints the keys in the last call to the mock kernel.
 given() { tail -n 1 "$STANDIN/calls" | sed -nE 's/.*( keys .*)/\1/p'; }
-# Whatever a command says, it is never the key.
+# The output of the last command must not contain the key.
 silent() { is "$(cat "$tmp/out" "$tmp/err" | grep -cE "$base64|$hex")" 0 "$1 does not show the key"; }
 
 ctl genkey >"$tmp/one"
@@ -77,7 +76,7 @@ keys $base64
 run ctl start demo --node 1 --peer 1=127.0.0.1:7000 --log "$tmp/demo.log" --log-size 1M --keys "$tmp/%g.key"
 is "$rc$(given)" "0 keys $hex" "start --keys"
 
-# seen LINE...: what the status says of keys and peers.
+# seen LINE...: resets the mock, and sets its status.
 seen() {
 	fresh
 	printf '%s\n' "$@" >"$STANDIN/status"
@@ -96,7 +95,7 @@ is "$(cat "$tmp/out")" "$id none" "show keys"
 run ctl status --json
 has "\"keys\":\\[\"$id\",\"none\"\\],\"foreign_key\":\"1f2e3d4c\",\"keys_refused\":7" "$tmp/out" "status --json"
 
-# Only the file of keys has changed.
+# Only the key file has changed.
 keys none $base64
 seen "keys 0" 'role 3' 'peer 1 0x400 -1' 'peer 2 0x100 10 0 0 0 0'
 run ctl sync "$tmp/demo.conf"
@@ -113,7 +112,7 @@ rm "$tmp/demo.key"
 run ctl sync "$tmp/demo.conf"
 is "$rc $(wc -l <"$STANDIN/calls")" "2 2" "sync without the file of keys changes nothing"
 
-# A key goes that is needed.
+# The new key file drops a key that a member still uses.
 keys $base64
 seen "keys $id 0" 'role 3' 'peer 1 0x400 -1' "peer 2 0x100 10 0 0 0 $id" 'peer 3 0x100 10 0 0 0 0' 'peer 4 0 -1'
 run ctl sync "$tmp/demo.conf"
@@ -133,7 +132,7 @@ is "$rc $(calls)" "1 " "a file without Keys does not switch them off under load"
 run ctl sync "$tmp/demo.conf" --force
 is "$rc$(given)" "0 keys none" "... but with --force"
 
-# What is written down has the place of the keys.
+# Generated configurations must include the path of the key file.
 fresh
 mkdir "$STANDIN/etc"
 echo "keys $id" >"$STANDIN/status"
@@ -148,7 +147,7 @@ sed -i "s|^Log = .*|Log = $tmp/old.log\nKeys = /srv/%g.key|" "$tmp/demo.conf"
 run ctl recover "$tmp/demo.conf" --yes-i-lost-the-majority
 is "$rc $(grep ^Keys "$tmp/out")" "0 Keys = /srv/%g.key" "recover"
 
-# A member with another key says nothing to who asks.
+# A member with a different key does not reply to a join request.
 seen "keys $id" 'node_id 4'
 printf '[Group]\nId = 1\nNode = 4\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
 STANDIN_ANSWER='join ETIMEDOUT 5' run ctl join "$tmp/demo.conf" 127.0.0.1:7001 --timeout 1s

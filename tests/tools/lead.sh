@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# lead.sh - raftctl lead on three nodes whose kernels this test plays: which one leads, in which
-# term, with or without a lease. The service writes down when and where it runs, and a judge
-# reads that. TAP on stdout.
+# lead.sh - raftctl lead on three nodes with mock kernels, whose leader, term and lease this test
+# controls. The service logs when and where it runs, and a checker looks for overlaps. TAP on
+# stdout.
 #
-# Run as root, in control groups of version 2, which are mounted where they are missing.
+# Needs root and cgroup v2, which it mounts in a private mount namespace.
 set -u
 # shellcheck source=tests/tap.sh
 . "$(dirname "$0")/../tap.sh"
@@ -25,7 +25,7 @@ fi
 TICKS=$tmp/ticks
 term=0
 declare -A keeper
-# The guards end the services.
+# Kill the keepers, and wait for their guards to kill the services.
 ends() {
 	kill -CONT "${keeper[@]}"
 	kill -KILL "${keeper[@]}"
@@ -42,7 +42,7 @@ for i in 1 2 3; do
 	for file in log applied calls; do ln -s "$STANDIN/$file" "$tmp/n$i/$file"; done
 done
 
-# node I LINE...: what its kernel says from now on.
+# node I LINE...: sets the status that node I's mock kernel reports.
 node() {
 	local i=$1
 	shift
@@ -50,7 +50,7 @@ node() {
 		'peer 1 0 10' 'peer 2 0 10' 'peer 3 0 10' "$@" >"$tmp/new.$i"
 	mv "$tmp/new.$i" "$tmp/n$i/status"
 }
-# elect I [CUT]: it leads the others, but for one that hears nothing of it.
+# elect I [CUT]: makes node I the leader of a new term, unknown to the partitioned node CUT.
 elect() {
 	local i
 	term=$((term + 1))
@@ -60,7 +60,7 @@ elect() {
 		else node "$i" 'role 0' "leader $1"; fi
 	done
 }
-# cut_off I: it leads on in its term, without a lease.
+# cut_off I: node I still considers itself leader, but has no lease.
 cut_off() { node "$1" 'role 3' "leader $1" 'lease_left_ns 0'; }
 
 keep() {
@@ -76,7 +76,7 @@ kill_keeper() {
 	{ wait "${keeper[$1]}"; } 2>/dev/null
 }
 
-# runs_at I: it runs there within a time.
+# runs_at I: prints "yes" if the service runs on node I within a minute.
 runs_at() {
 	local end=$((SECONDS + 60)) now
 	while [ $SECONDS -lt $end ]; do
@@ -88,7 +88,7 @@ runs_at() {
 }
 
 token() { tail -n 1 "$TICKS" | cut -d' ' -f2; }
-# runs_anew BEFORE: the service of that token has ended, and the next one runs.
+# runs_anew BEFORE: waits until the service runs with a token other than BEFORE.
 runs_anew() {
 	local end=$((SECONDS + 60))
 	while [ "$(token)" = "$1" ] && [ $SECONDS -lt $end ]; do sleep 0.1; done
@@ -111,13 +111,13 @@ is "$(runs_at 2)" yes "it follows the leader"
 has 'lead release' "$STANDIN/calls" "the old leader says that it has stopped"
 cut_off 2
 elect 3 2
-# The kernel kept it until now. If it counted, node 3 would have nothing to wait for.
+# A delayed claim from term 1 commits now. If it counted, node 3 would not wait for node 2.
 late="lead claim node=3 term=1 boot=$(cat /proc/sys/kernel/random/boot_id) wait=1"
 STANDIN=$tmp/n3 ctl propose -q -g demo "$late"
 is "$(runs_at 3)" yes "a leader is cut off, and a late claim means nothing"
 before=$(token)
 elect 3
-# In its new term it has to claim the service again.
+# In the new term, node 3 has to claim the service again.
 runs_anew "$before"
 kill -STOP "${keeper[3]}"
 cut_off 3
@@ -154,7 +154,7 @@ runs_anew "$before"
 is "$(runs_at 2)" yes "its keeper is killed, and starts again"
 is "$(two)" "" "never two at a time"
 
-# Node 2 gives up a long lease. Node 1 has a short time-out, and its log has lost the claim.
+# Node 2 gives up a long lease. Node 1 has a short timeout, and its log has lost the claim.
 before=$(token)
 elect 2
 node 2 'role 3' 'leader 2' 'election_timeout_ms 20000' 'lease_left_ns 19000000000'
@@ -173,7 +173,7 @@ while [ -n "$(now_runs)" ]; do sleep 0.1; done
 elect 2
 is "$(runs_at 2)" yes "it comes back"
 
-# Nobody is left to stop it.
+# With keeper and guard frozen, nothing stops the service. The checker must detect two instances.
 guard=$(guard_of "${keeper[2]}")
 kill -STOP "${keeper[2]}" "$guard"
 cut_off 2

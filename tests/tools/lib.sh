@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# lib.sh - raftctl on the host, with the stand-in for /dev/raft (standin.c). Sourced by the
-# tests beside it; they print TAP and end with tap_done.
+# lib.sh - runs raftctl on the host against a mock /dev/raft (standin.c). Sourced by the tests in
+# this directory, which print TAP and end with tap_done.
 # shellcheck disable=SC2034 # rc is for those tests
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 tmp=$(mktemp -d)
@@ -10,7 +10,7 @@ export STANDIN=$tmp/standin CONFIGURATION_DIRECTORY=$tmp/standin/places
 # shellcheck source=tests/tap.sh
 . "$top/tests/tap.sh"
 
-# fresh: a group "demo" that has applied 100 entries, of which nothing is known here.
+# fresh: resets the mock to a running group "demo" with applied index 100 and no readable records.
 fresh() {
 	rm -rf "$STANDIN"
 	mkdir "$STANDIN"
@@ -22,13 +22,13 @@ fresh() {
 
 ctl() { LD_PRELOAD=$top/build/standin.so "$top/build/raftctl" "$@"; }
 
-# run CMD...: its exit code in $rc, what it said in $tmp/out and $tmp/err.
+# run CMD...: stores the exit code in $rc, and the output in $tmp/out and $tmp/err.
 run() {
 	rc=0
 	"$@" >"$tmp/out" 2>"$tmp/err" || rc=$?
 }
 
-# is GOT EXPECTED WHAT: one line.
+# is GOT EXPECTED WHAT: compares the two values, and prints one TAP result.
 is() {
 	if [ "$1" = "$2" ]; then tap_pass "$3"; else
 		tap_fail "$3"
@@ -37,5 +37,5 @@ is() {
 }
 has() { if grep -qE "$1" "$2"; then is 0 0 "$3"; else is "$(cat "$2")" "$1" "$3"; fi; }
 
-# calls: what the kernel was asked to change, in one line.
+# calls: prints the state-changing calls that the mock has received, on one line.
 calls() { tr '\n' ' ' <"$STANDIN/calls" | sed 's/ $//'; }

@@ -6,7 +6,7 @@ set -u
 . "$(dirname "$0")/lib.sh"
 cd "$top" || exit 2
 
-# lacking PROGRAM REGEX: its sources and headers with another licence.
+# lacking PROGRAM REGEX: prints PROGRAM's sources and headers whose licence does not match REGEX.
 lacking() {
 	local dependencies
 	make -s "$1" >&2

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# page.sh - the page that raft-sim run --html makes of a run: it has all of it, asks for
-# nothing else, and says which node is in trouble. TAP on stdout; $SIM is the simulator.
+# page.sh - the page from raft-sim run --html has the whole trace, is self-contained, and names the
+# faulty node. TAP on stdout. $SIM is the simulator.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"

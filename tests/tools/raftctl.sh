@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# raftctl.sh - what raftctl makes of its command line, of files that are in its way and of
-# an output that fails. TAP on stdout.
+# raftctl.sh - how raftctl handles its arguments, conflicting files and output errors.
+# TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# proposed TEXT ARGS...: that is the command.
+# proposed TEXT ARGS...: raftctl propose ARGS must propose exactly TEXT.
 proposed() {
 	local text=$1
 	shift
@@ -22,7 +22,7 @@ proposed 'git checkout -- f' git checkout -- f
 proposed '-' -- -
 proposed '--help -q' -- --help -q
 proposed '- 5' - 5
-# Options where people have them today.
+# Existing users put options before or after the text, so both must keep working.
 proposed 'two words' -g demo --timeout 5s two words
 proposed x x --timeout 5s -g demo
 has 'with -- before the text' "$tmp/err" "a letter behind the text is told"
@@ -42,7 +42,7 @@ for args in '' '- --nope' '-Z x' 'x --timeout never' '- -q x' '--stdin x'; do
 	is "$rc $(calls)" "2 " "refused: propose $args"
 done
 
-# A state whose index nobody says.
+# A snapshot from a file needs an explicit index.
 fresh
 echo state >"$tmp/state"
 run ctl snapshot demo --file "$tmp/state"
@@ -62,7 +62,7 @@ printf 'read already\nthe rest\n' >"$tmp/two"
 { read -r _; run ctl snapshot demo --file - --index 90; } <"$tmp/two"
 is "$(cat "$STANDIN/snapshot")" "the rest" "snapshot --file - begins where stdin is"
 
-# Without stdin, stdout or stderr nothing that is printed goes elsewhere.
+# With stdin, stdout or stderr closed, output must not end up in the device or the log.
 fresh
 printf 'a\nb\n' | ctl propose - >&-
 is "$(calls)" "propose [a] propose [b]" "propose without stdout"
@@ -83,7 +83,7 @@ ctl up "$tmp/demo.conf" >&- 2>&-
 is "$(calls | grep -c 'start demo node 1') $(tr -d '\0' <"$tmp/demo.log" | wc -c)" "1 0" \
 	"up without stdout and stderr: the log has nothing but zeros"
 
-# The old copy is there until the new one is.
+# snapshot --save keeps the old copy until the new one is complete.
 fresh
 printf 'new state' >"$STANDIN/snapshot"
 echo yesterday >"$tmp/copy"
@@ -109,7 +109,7 @@ run ctl snapshot demo --save "$tmp/mine.log"
 is "$rc $(cksum <"$tmp/mine.log")" "1 $(cat "$tmp/sum")" "snapshot --save does not touch a log"
 is "$(find "$tmp" -name 'copy.*' -o -name 'mine.log.*')" "" "snapshot --save leaves nothing else"
 
-# A leader that was just elected knows of nobody who could take over, for a moment.
+# A new leader briefly knows no transfer target, so raftctl down must retry.
 fresh
 printf 'peer 2 0 10\n' >"$STANDIN/status"
 export STANDIN_ANSWER='transfer EAGAIN 2 3'
@@ -123,7 +123,7 @@ is "$rc $(calls)" "0 stop" "down without a node that could lead"
 has 'no other node took over' "$tmp/err" "... and it is told"
 unset STANDIN_ANSWER
 
-# What is done is not said to have failed because its answer cannot be written.
+# A completed operation must not be reported as failed just because stdout is full.
 for args in 'propose x' 'member remove 3' 'transfer 2' 'session' 'snapshot --empty'; do
 	fresh
 	# shellcheck disable=SC2086
@@ -152,7 +152,7 @@ run ctl set Heartbeat=50ms
 is "$rc" 3 "settings that may be in force"
 unset STANDIN_ANSWER
 
-# An index is told when it is known, not when the next line comes.
+# An index is printed as soon as it commits, without waiting for the next input line.
 fresh
 mkfifo "$tmp/in" "$tmp/told"
 STANDIN_COMMIT_MS=500 ctl propose - -J 2 <"$tmp/in" >"$tmp/told" &
@@ -163,13 +163,13 @@ is "$index" 101 "with --jobs an index does not wait for the next line"
 exec 5>&- 6<&-
 wait
 
-# Whoever waits for a command that was there already hears the end.
+# raftctl tail must exit when its reader does, even if it has nothing more to write.
 fresh
 ctl propose -q one
 run timeout 60 bash -c 'LD_PRELOAD=$0/build/standin.so "$0/build/raftctl" tail | grep -m 1 one' "$top"
 is "$rc $(cat "$tmp/out")" "0 one" "tail ends when nobody reads any more"
 
-# As the unit starts it at each boot, with its log on a disk that may be missing.
+# Start the node as the systemd unit does at boot, with its log on a disk that may be missing.
 fresh
 rm "$STANDIN/group"
 mkdir "$tmp/disk"
@@ -217,7 +217,7 @@ run ctl up "$tmp/demo.conf" --log /dev/raft-no/such/disk
 is "$rc $(calls)" "1 " "up makes no log in /dev"
 has 'no such device' "$tmp/err" "... and says why"
 
-# A file that fits all nodes, at a node that nobody names; and the file of another node.
+# With a shared file and no Node, the local address selects the node. Another node's id is refused.
 fresh
 rm "$STANDIN/group"
 sed 's/^Node.*//; $a [Peer]\nId = 2\nAddress = 198.51.100.2:7000' "$tmp/demo.conf" >"$tmp/all.conf"
@@ -236,7 +236,7 @@ is "$rc" 1 "up with a new log beside old snapshots"
 has "snapshots of another log: move $tmp/demo.snap.0 and $tmp/demo.snap.1 away" "$tmp/err" "... and says what to move"
 unset STANDIN_ANSWER
 
-# Who looks at a log keeps nobody from starting.
+# A running raftdump must not keep the node from starting.
 fresh
 rm "$STANDIN/group"
 "$top/build/raftmklog" --group 1 --node 1 --size 1M --log 1x1900 "$tmp/looked.log"
@@ -249,8 +249,8 @@ is "$rc $(calls)" "0 start demo node 1 log $tmp/looked.log" "up while raftdump p
 exec 5<&-
 wait
 
-# Who looks at a group is told of its majority; no trouble is made up.
-# seen LINE...: what the status says.
+# The status reports the quorum, and raises no false alarms.
+# seen LINE...: sets the status of the mock.
 seen() { printf '%s\n' "$@" >"$STANDIN/status"; }
 fresh
 seen 'role 3' 'leader 1' 'peer 1 0x400 -1' 'peer 2 0x100 10' 'peer 3 0 -1'
@@ -302,7 +302,7 @@ run ctl up "$tmp/demo.conf"
 has 'demo: UDP port 7000 is in use by another socket' "$tmp/err" "up names the port that is taken"
 unset STANDIN_ANSWER
 
-# A file where the device should be.
+# /dev/raft is a regular file instead of the device.
 fresh
 export STANDIN_PLAIN=1
 for args in 'propose x' 'status' "up $tmp/demo.conf" 'snapshot --empty'; do

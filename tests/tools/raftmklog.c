@@ -21,15 +21,15 @@
 
 /**
  * struct mklog - the log to make
- * @fd: where
- * @size: bytes of the file, 0 for what it has
- * @block: bytes of a block
+ * @fd: the log file
+ * @size: file size in bytes, or 0 to keep the current size
+ * @block: block size in bytes
  * @length: commands are padded with zeros to this length
  * @sb: superblock
  * @st: hard state
  * @entries: terms of the entries: "1x3,4x2,4c", "-" for none
  * @conf: the configuration
- * @end: byte position behind the last record
+ * @end: byte position after the last record
  */
 struct mklog {
 	int fd;
@@ -55,7 +55,7 @@ static void put(struct mklog *m, u64 pos, const void *p, size_t len)
 		die("write");
 }
 
-/* One entry, alone in its write: a configuration, or the text INDEX.TERM. */
+/* Write one entry in its own write set: a configuration, or the command "INDEX.TERM". */
 static void entry_put(struct mklog *m, u64 term, bool config)
 {
 	struct raft_disk_record rec = {
@@ -134,7 +134,7 @@ static void head_put(struct mklog *m)
 {
 	u8 slot[RAFT_DISK_SLOT];
 
-	/* Two generations: the one before is the blank one. */
+	/* Write the same hard state to both slots, as generations 2 and 3. */
 	if (m->st.commit > m->st.durable)
 		m->st.commit = m->st.durable;
 	m->st.stale_from = m->st.durable + 1;
@@ -195,7 +195,7 @@ static u64 number(const char *text)
 	return v;
 }
 
-/* ID=ADDRESS:PORT of voters, ascending. */
+/* Parse a comma-separated list of voters, as ID=ADDRESS:PORT in ascending order of id. */
 static void members_parse(struct raft_membership *c, char *list)
 {
 	struct raft_ioc_member m;

@@ -1,34 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * standin.c - a stand-in for /dev/raft: with this in LD_PRELOAD raftctl runs as it is
- * on a machine without the module.
+ * standin.c - a mock /dev/raft for LD_PRELOAD, so that raftctl runs unmodified without the module.
  *
- * It has one group of one node, whose state is in the folder $STANDIN, so processes
- * that run at once share it:
+ * The mock has one group of one node.  Concurrent processes share its state through these files
+ * in the directory $STANDIN:
  *
- *	group		its name; the group runs while the file is there
- *	applied		its applied index
- *	log		the records of its commands, as read(2) returns them; a snapshot takes
- *			the place of all
- *	snapshot	the state machine's bytes of the last snapshot
- *	status		lines "FIELD NUMBER" for the status, as struct raft_ioc_status calls
- *			them, or "peer ID FLAGS HEARD_MS [MATCH NEXT INFLIGHT KEY]", -1: never;
- *			"keys ID..." has those of the group, in hex; may be missing
- *	etc		the folder that /etc/raft is
- *	ssh		what runs in the place of ssh(1); may be missing
- *	stall		the next process that kills a control group deletes this file, and stops
- *			itself before the kill; may be missing
- *	calls		a line for each call that changes something, with what was asked
- *	device		what open(2) of /dev/raft opens: whoever write(2)s there fills it; without
- *			it the module is not loaded
+ *	group		the group's name; the group runs while this file exists
+ *	applied		the applied index
+ *	log		the records, as read(2) returns them; a snapshot replaces them all
+ *	snapshot	the state machine's data in the last snapshot
+ *	status		optional overrides of struct raft_ioc_status, one per line: "FIELD NUMBER",
+ *			"keys ID..." in hex, or "peer ID FLAGS HEARD_MS [MATCH NEXT INFLIGHT KEY]",
+ *			where a HEARD_MS of -1 means never
+ *	etc		the directory that replaces /etc/raft
+ *	ssh		an optional program that replaces ssh(1)
+ *	stall		if present, the next process that kills a cgroup deletes this file, and
+ *			stops itself before the kill
+ *	calls		one line for each state-changing call, with its arguments
+ *	device		opened instead of /dev/raft, and collects any write(2); if it is missing,
+ *			the module counts as not loaded
  *
- * $STANDIN_ANSWER is "CALL ERRNO [OUTCOME [TIMES]]": calls of this name fail so, and do
- * nothing, in each process so often, else always;
- * "snapshot-open SHORT" has a snapshot end before its end.  With $STANDIN_PLAIN the
- * device is a plain file; $STANDIN_COMMIT_MS is how long a command takes.
+ * $STANDIN_ANSWER is "CALL ERRNO [OUTCOME [TIMES]]": CALL fails with ERRNO and has no effect,
+ * TIMES times per process, or always by default.  "snapshot-open SHORT" makes a snapshot shorter
+ * than its reported size.
+ * $STANDIN_COMMIT_MS is the commit latency.
  * $STANDIN_KERNEL is "RELEASE [MACHINE]" of a kernel on which modprobe fails.
- * With $STANDIN_FORBIDDEN, a control group forbids the device.
- * With $STANDIN_OLD, the module has no feature.
+ * With $STANDIN_PLAIN, the device is a regular file.
+ * With $STANDIN_FORBIDDEN, a cgroup denies access to the device.
+ * With $STANDIN_OLD, the module reports no features.
  */
 #include <dirent.h>
 #include <dlfcn.h>
@@ -59,7 +58,7 @@
 #define CONF_DIR	"/etc/raft"
 #define REAL(name) ((__typeof__(name) *)dlsym(RTLD_NEXT, #name))
 
-/* What the only file that a process reads has come to: bytes of the log. */
+/* Read position in the log, in bytes.  A process reads only one open device. */
 static off_t cursor;
 
 static int file_open(const char *name, int flags)
@@ -102,7 +101,7 @@ static bool is_abbreviation(const struct option *first, const struct option *o)
 	return false;
 }
 
-/* With $STANDIN_OPTIONS a program only lists its long options; with "table", all rows in full. */
+/* With $STANDIN_OPTIONS, list the long options and exit.  "table" adds val and has_arg. */
 int getopt_long(int argc, char *const argv[], const char *brief,
 		const struct option *options, int *i)
 {
@@ -127,7 +126,7 @@ static void stall_if_asked(void)
 		raise(SIGSTOP);
 }
 
-/* --- what finds the device --- */
+/* --- device lookup --- */
 
 int open(const char *path, int flags, ...)
 {
@@ -172,7 +171,7 @@ int access(const char *path, int mode)
 	return REAL(access)(path, mode);
 }
 
-/* No program is run: one that loads the module is noted, and the device is there. */
+/* Do not run modprobe or insmod: record the call, and create the mock device. */
 int posix_spawnp(pid_t *pid, const char *file,
 		 const posix_spawn_file_actions_t *actions,
 		 const posix_spawnattr_t *attr, char *const argv[],
@@ -181,7 +180,7 @@ int posix_spawnp(pid_t *pid, const char *file,
 	bool found = strstr(getenv("PATH"), "/sbin");
 	char ssh[512];
 
-	/* Another machine is a script of the test. */
+	/* The test's script replaces ssh, and plays the remote machine. */
 	snprintf(ssh, sizeof(ssh), "%s/ssh", getenv("STANDIN"));
 	if (!strcmp(file, "ssh"))
 		return REAL(posix_spawnp)(pid, ssh, actions, attr, argv, env);
@@ -250,7 +249,7 @@ static void peer_add(struct raft_ioc_status *st, const char *line)
 	st->n_peers++;
 }
 
-/* What the test wants to be seen. */
+/* Apply the test's overrides from the file "status". */
 static void status_file(struct raft_ioc_status *st)
 {
 	char path[512], line[128], name[32];
@@ -275,14 +274,14 @@ static void status_file(struct raft_ioc_status *st)
 		for (i = 0; strcmp(name, fields[i].name);)
 			if (++i == sizeof(fields) / sizeof(*fields))
 				abort();
-		/* Little-endian, as the machines that run these tests. */
+		/* This assumes a little-endian host. */
 		memcpy((char *)st + fields[i].offset, &value, fields[i].size);
 	}
 	if (f)
 		fclose(f);
 }
 
-/* What is so unless the test says something else. */
+/* Fill in the default status, then apply the test's overrides. */
 static void status_basic(struct raft_ioc_status *st)
 {
 	strcpy(st->name, "demo");
@@ -300,8 +299,8 @@ static void status_basic(struct raft_ioc_status *st)
 /* --- the log --- */
 
 /*
- * All calls that change something, one at a time.  The status must not take it: tests stop
- * processes that ask for it again and again.
+ * Serialize access to the log.  The status call must not take this lock, because tests send SIGSTOP
+ * to processes that poll the status.
  */
 static int lock(void)
 {
@@ -321,7 +320,7 @@ static uint64_t applied_get(int fd)
 	       strtoull(text, NULL, 10) : 0;
 }
 
-/* At once: tests kill processes at any time. */
+/* Use a single fixed-width write, because tests kill processes at any time. */
 static void applied_set(int fd, uint64_t index)
 {
 	char text[24];
@@ -331,7 +330,7 @@ static void applied_set(int fd, uint64_t index)
 		abort();
 }
 
-/* An entry more; returns its index. */
+/* Append an entry, and return its index. */
 static uint64_t append(const char *what, uint64_t data, uint32_t len)
 {
 	struct raft_ioc_status st = { };
@@ -378,7 +377,7 @@ ssize_t read(int fd, void *buf, size_t len)
 	return n ? n : -1;
 }
 
-/* Of the device it matters whether there is a record. */
+/* The mock device reports only POLLIN, when there is an unread record. */
 int poll(struct pollfd *fds, nfds_t n, int timeout)
 {
 	nfds_t i, k = n;
@@ -433,7 +432,7 @@ static int features(void *arg)
 	return 0;
 }
 
-/* All of them, for a test to compare: " none", or 64 hex digits. */
+/* Format the keys for the file "calls": each is "none" or 64 hex digits. */
 static const char *keys_text(uint64_t from, uint32_t n)
 {
 	const struct raft_ioc_key *key = (void *)(uintptr_t)from;
@@ -554,7 +553,7 @@ static int status(void *arg)
 	return 0;
 }
 
-/* Until the test changes the number of events, or the time is up. */
+/* Wait until the test changes the event counter, or until the timeout. */
 static int wait_change(struct raft_ioc_wait *w)
 {
 	struct raft_ioc_status st = { };
@@ -570,7 +569,7 @@ static int wait_change(struct raft_ioc_wait *w)
 	return -ETIMEDOUT;
 }
 
-/* For a leader: it is there, or never comes. */
+/* A wait for a leader checks only once: it succeeds immediately or times out. */
 static int wait_for(void *arg)
 {
 	struct raft_ioc_wait *w = arg;
@@ -677,7 +676,7 @@ static const struct call {
 	unsigned long request;
 	const char *name;
 	int (*run)(void *arg);	/* 0 or a negative errno */
-	size_t outcome;		/* where it is, or 0 */
+	size_t outcome;		/* offset of the argument's outcome field, or 0 */
 } calls[] = {
 	{ RAFT_IOC_FEATURES, "features", features, 0 },
 	{ RAFT_IOC_START, "start", start, 0 },
@@ -701,7 +700,7 @@ static const struct call {
 	{ RAFT_IOC_SNAPSHOT_OPEN, "snapshot-open", snapshot_open, 0 },
 };
 
-/* What the test wants this call to fail with, or 0. */
+/* Return the errno that $STANDIN_ANSWER injects into this call, or 0. */
 static int answer(const struct call *c, void *arg)
 {
 	const char *text = getenv("STANDIN_ANSWER");

@@ -102,7 +102,7 @@ part_develop() {
 	starts 'counting in QEMU' profile
 	starts 'lan ko round-trip' latency
 	makes hold SHORT=1 KERNEL=um STORAGES=mem STRESS=none TRIES=1 SECONDS_EACH=1
-	# The long tier has three machines with ssh for it.
+	# Only check that the target starts. The long tier runs it on three machines over ssh.
 	starts 'a: no root shell over ssh' bench HOSTS='a b c' SSH=false
 	RAFT_CACHE=$tmp/cache makes distclean
 	is "$(named_targets | grep -vxFf <(tried_targets) | xargs)" "" "no target is left untried"

@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# watch.sh - what raftctl top and metrics say of a group in trouble, what top does to a
-# terminal, and whether alerts and dashboard fit the metrics. TAP on stdout.
+# watch.sh - how raftctl top and metrics report faults, how top handles a terminal, and whether the
+# alerts and the dashboard match the metrics. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/runner/needs.sh
 . "$top/tests/runner/needs.sh"
 
-# seen LINE...: what the status says, of a group of three that node 1 leads. Peers are
+# seen LINE...: sets the mock's status for a group of three that node 1 leads. Peers are
 # "peer ID FLAGS HEARD_MS MATCH NEXT INFLIGHT".
 seen() {
 	fresh
@@ -16,7 +16,7 @@ seen() {
 		'peer 1 0x700 -1 900 901' "$@" >"$STANDIN/status"
 }
 well='peer 2 0x300 10 900 901'
-# state N: what the table has for node N; said N: the sentence below it.
+# state N prints node N's state in top's table, and said N its explanation below the table.
 state() { awk -v id="$1" '/^ +[0-9]+  / && $1 == id { word = substr($0, 42, 13); sub(/ +$/, "", word); print word }' "$tmp/out"; }
 said() { sed -nE "s/^  node $1: //p" "$tmp/out" | grep -v '^disk '; }
 look() { run ctl top --interval "${1:-1ms}"; }
@@ -29,7 +29,7 @@ has '3 of 3 voters reachable, quorum 2$' "$tmp/out" "... and how many voters the
 has '61 % of the log free$' "$tmp/out" "... and how full the log is"
 is "$(grep -c $'\033' "$tmp/out")" 0 "... and without a terminal no escape codes"
 
-# The five kinds of trouble.
+# raftctl top must tell five kinds of fault apart.
 seen "$well" 'peer 3 0 12000 700 701'
 look
 is "$(state 2) $(state 3)" "ok SILENT" "top: a node that is off, or cut off"
@@ -62,7 +62,7 @@ look
 is "$(state 1),$(state 2),$(state 3)" "ok,ok,-" "top: a follower does not judge the others"
 has 'run raftctl top on node 2' "$tmp/out" "... and says who can"
 
-# The other nodes are asked by ssh, for which there is a script.
+# status --all queries the other nodes over ssh, which a script mocks here.
 seen "$well" 'peer 3 0 12000 700 701'
 run ctl status --all
 is "$rc $(grep -c '^group demo' "$tmp/out")" "1 1" "status --all without ssh"
@@ -82,7 +82,7 @@ is "$rc $(grep '^group' "$tmp/out" | cut -d: -f1 | xargs)" "1 group demo, node 1
 has 'node 3 does not answer: try ssh 192.0.2.3 raftctl status' "$tmp/err" "... and who does not answer"
 has '^-n -o BatchMode=yes .* -- 192.0.2.2 raftctl status -g demo$' "$STANDIN/calls" "... and asks no questions"
 
-# Wrong words, and nothing to see.
+# Invalid arguments, and a group that does not run.
 for args in '--interval 0' '--interval' 'demo other' '-x'; do
 	# shellcheck disable=SC2086
 	run ctl top $args
@@ -91,8 +91,8 @@ done
 run ctl top other
 is "$rc" 4 "top of a group that does not run"
 
-# page KEYS COLUMNS ROWS [TERM]: top on a terminal of that size, which ends by these keys; before and
-# after it what the terminal is like.
+# page KEYS COLUMNS ROWS [TERM]: runs top on a terminal of this size, and types KEYS to end it. The
+# terminal's settings are printed before and after.
 page() {
 	cat >"$tmp/page" <<-END
 		stty cols $2 rows $3
@@ -105,7 +105,7 @@ page() {
 	(drawn; printf '%b' "$1") | TERM=${4:-xterm} timeout 60 script -qec "sh $tmp/page" /dev/null >"$tmp/out"
 	tr -d '\r' <"$tmp/out" >"$tmp/plain"
 }
-# drawn: until the first page is there. A key that comes earlier goes to the shell.
+# drawn: waits for top's first screen. A key that is typed earlier would go to the shell.
 drawn() {
 	local end=$((SECONDS + 60))
 	until grep -qa 'group demo' "$tmp/out" || [ $SECONDS -ge $end ]; do sleep 0.1; done
@@ -126,7 +126,7 @@ has 'enlarge the window' "$tmp/out" "top in a low window says that lines are mis
 page q 80 24 dumb
 is "$(grep -c ' SILENT ' "$tmp/out") $(grep -c $'\033' "$tmp/out")" "1 0" "top on a terminal without a cursor prints one page"
 
-# metric NAME LABELS: its value.
+# metric NAME LABELS: prints this metric's value from $tmp/out.
 metric() { sed -nE "s/^$1\\{group=\"demo\",node=\"1\"${2:-}\\} //p" "$tmp/out"; }
 seen 'peer 2 0x300 1500 900 901' 'peer 3 0x2000 -1 700 701' 'disk_busy_ns 1700000000'
 run ctl metrics
