@@ -12,7 +12,7 @@
 #include "options.h"
 #include "text.h"
 
-#define QUORUM_WAIT_MS	3000		/* at startup, before health checks are answered anyway */
+#define QUORUM_WAIT_MS	3000		/* startup wait for a quorum, before listening anyway */
 #define TICK_MS		1000
 #define EXIT_REMOVED	3
 #define DRAIN_MS	(REQUEST_MS + 1000)
@@ -67,7 +67,7 @@ static void catch_up_done(struct call *c, const struct outcome *o)
 	serving_start();
 }
 
-/* The store may be partial on a new node, and after a restart older than clients have seen it. */
+/* Starts a read barrier: after a start, the store may be older than clients have seen. */
 static void catch_up(void)
 {
 	if (!etcd.catching_up || barrier_in_flight)
@@ -186,7 +186,7 @@ int main(int argc, char **argv)
 	drain();
 	if (stop_signal)
 		return raise(stop_signal);
-	/* The next leader may discard such a removal, so the daemon must be restarted. */
+	/* The next leader may discard an uncommitted removal, so exit with 1 to be restarted. */
 	if (etcd.log.applied < etcd.log.last)
 		errx(1, "node %u is being removed from the group", etcd.log.node);
 	errx(EXIT_REMOVED, "node %u was removed from the group", etcd.log.node);

@@ -71,7 +71,7 @@ void serve_alarm(struct call *c)
 		c->unsupported = has_alarms ? &needs_daemons : &needs_format;
 		call_write(c);
 	} else if (etcd.log.leader) {
-		/* As in etcd, the list takes a commit, which "etcdctl endpoint health" checks. */
+		/* As in etcd, listing needs a commit. "etcdctl endpoint health" relies on that. */
 		health_check(c);
 	} else {
 		call_end(c, &(struct outcome){});

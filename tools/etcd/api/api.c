@@ -34,7 +34,7 @@ static void serve_status(struct call *c)
 {
 	struct list alarms = alarms_list(ALARM_NONE, &c->memory);
 	struct header none = { .revision = NO_REVISION };
-	/* It is never 0, because etcdctl divides by it. */
+	/* Never report 0, because etcdctl divides by the size. */
 	int64_t size = etcd.store.used ?: 1;
 	struct status_answer a = {
 		.version = bytes_of(VERSION_SAID),
@@ -51,7 +51,7 @@ static void serve_status(struct call *c)
 	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
 	if (serving_refusal(NEED_STORE))
 		a.header = &none;
-	/* Each need may fail for a reason of its own. */
+	/* Report each distinct reason for which this node refuses requests. */
 	for (enum need need = NEED_HEALTH; need > NEED_NOTHING; need--) {
 		const struct failure *f = serving_refusal(need);
 
@@ -164,8 +164,9 @@ const char *route_elsewhere(struct bytes name, bool is_grpc)
 /* --- Admission ------------------------------------------------------------ */
 
 /*
- * For a request that has had no effect yet.  etcd's Go client spreads its calls over all endpoints,
- * and repeats a write on the next one only after an error with this very text.
+ * Returns the error, if any, for a request that has had no effect yet.  etcd's Go client spreads
+ * its calls over all endpoints, and repeats a write on the next one only after an error with
+ * exactly this text.
  */
 static const struct failure *refusal(const struct stream *s, enum need need)
 {
@@ -186,7 +187,10 @@ const struct failure *api_admit(const struct stream *s)
 	return refusal(s, NEED_LEADER);
 }
 
-/* Other calls end by their timeout.  A waiter keeps its place while the store is current. */
+/*
+ * Returns why an open stream should move to another node, or NULL. Unary calls normally just time
+ * out. A lock waiter stays as long as the store is current.
+ */
 const struct failure *api_dismiss(const struct stream *s)
 {
 	if (s->needs_leader)

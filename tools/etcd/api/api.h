@@ -8,7 +8,7 @@
 #include "../replica/replica.h"
 
 #define VERSION_SAID	"3.5.24"	/* clients enable features by this version */
-#define NO_REVISION	-1		/* in a header that has none */
+#define NO_REVISION	-1		/* omits the revision from a header */
 #define CHORES_MS	200		/* period of chores and timeouts */
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * chores.c - periodic proposals: compaction, the daemon's description, formats and jumps.
- * Also the checks for a small or full log.
+ * chores.c - periodic proposals: compaction, the daemon's description, format changes and revision
+ * jumps. Also the checks for a small or full log.
  *
  * A proposal may be applied twice, late or never, so each chore checks the store again.
  */
@@ -11,17 +11,17 @@
 
 #include "api.h"
 
-#define SAMPLES		10		/* of the revision in a retention period */
-#define BY_REVISION_MS	300000		/* between compactions that keep a number of revisions */
-#define UPGRADE_MS	2000		/* a change of format usually takes less */
-#define POSTPONE_MS	30000		/* for the other daemons to start after a restore */
-#define RECENT_MS	3600000		/* after a restore; later, no daemon is waited for */
-#define ROOM_MIN	(2 << 20)	/* that a large put needs on a disk with 4 KiB blocks */
-#define OVERDUE_MS	1000		/* for a snapshot of a nearly full log */
+#define SAMPLES		10		/* revision samples per retention period */
+#define BY_REVISION_MS	300000		/* compaction interval in revision mode */
+#define UPGRADE_MS	2000		/* a format change usually takes less time */
+#define POSTPONE_MS	30000		/* wait for the other daemons after a restore */
+#define RECENT_MS	3600000		/* skip that wait if the restore is older */
+#define ROOM_MIN	(2 << 20)	/* log space for a large put, with 4 KiB blocks */
+#define OVERDUE_MS	1000		/* wait for the snapshot of a nearly full log */
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
-/* In flight, or NULL. */
+/* The proposal in flight for each chore, or NULL. */
 static struct call *compaction, *introduction, *retirement, *reformat, *jump;
 static int64_t next_round;
 
@@ -119,7 +119,7 @@ static bool is_known(void)
 	return same;
 }
 
-/* Puts name, URL, memory limit and format of this daemon into the log, unless they are there. */
+/* Proposes this daemon's name, URLs, memory limit and format, unless the store has them. */
 void chores_introduce(void)
 {
 	format_announce();
@@ -138,7 +138,7 @@ static void descriptions_retire(void)
 	if (!m)
 		return;
 	retirement = call_new(chore_done);
-	/* The id may have been reused before it could be proposed again. */
+	/* Do not retry: the id may have been reused by then. */
 	retirement->wanted = false;
 	retirement->memory = memory;
 	retirement->command.member = m;
@@ -152,13 +152,13 @@ static void format_change(void)
 	if (!format || reformat)
 		return;
 	reformat = call_new(chore_done);
-	/* The members may have changed before it could be proposed again. */
+	/* Do not retry: the members may have changed by then. */
 	reformat->wanted = false;
 	reformat->command.format = format;
 	call_write(reformat);
 }
 
-/* A group with an older daemon cannot jump, but must work.  It jumps after its upgrade. */
+/* An older daemon prevents the revision jump. Serve anyway, and jump after its upgrade. */
 static void jump_postpone(void)
 {
 	bool is_recent = format_restore_revision() > revision_of_date(date_ms() - RECENT_MS);
@@ -181,7 +181,7 @@ static void reach_lowest_revision(void)
 		return;
 	if (store_format(&etcd.store) >= FORMAT_JUMPS && format_is_upgraded()) {
 		jump = call_new(chore_done);
-		/* The format may have changed before it could be proposed again. */
+		/* Do not retry: the format may have changed by then. */
 		jump->wanted = false;
 		jump->command.lowest_revision = lowest;
 		call_write(jump);
@@ -214,7 +214,7 @@ static void log_size_check(const struct raft_ioc_status *status)
 	      (uintmax_t)howmany(used, 1 << 20) * LOG_PER_STORE);
 }
 
-/* Probes still fit into such a log, but a refused put blocks the renewals behind it. */
+/* Detects a nearly full log. Probes still fit, but a refused put blocks later renewals. */
 static void log_room_check(const struct raft_ioc_status *status)
 {
 	bool is_short = status->state & RAFT_STATUS_FULL ||

@@ -52,7 +52,7 @@ struct download {
 static const char outdated[] =
 	"this node is not up to date: use another, or raftctl backup --local";
 
-static struct download *writing;	/* the one whose thread runs, or NULL */
+static struct download *writing;	/* the download whose thread runs, or NULL */
 static unsigned int downloads;
 
 static void download_free(struct download *d)
@@ -85,7 +85,7 @@ static void *writer_run(void *download)
 	struct download *d = download;
 
 	d->error = module_backup(&d->job);
-	/* As with etcd, the repair of a lost quorum can begin with a backup. */
+	/* Fall back to a local backup: as with etcd, recovery from quorum loss may need one. */
 	if (d->error == -ETIMEDOUT) {
 		d->job.local = true;
 		d->error = module_backup(&d->job);

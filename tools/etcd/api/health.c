@@ -6,7 +6,7 @@
  */
 #include "api.h"
 
-#define RECHECK_MS	500		/* at least; each stream has a turn once a second */
+#define RECHECK_MS	500		/* minimum; streams are polled only once a second */
 
 enum { SERVING = 1, NOT_SERVING };	/* of grpc.health.v1 */
 enum check { CHECK_CORRUPTION, CHECK_SERIALIZABLE, CHECK_LINEARIZABLE, CHECKS };
@@ -16,7 +16,7 @@ static const char *const check_names[CHECKS] = {
 };
 
 /**
- * struct probe - a request
+ * struct probe - a health check request
  * @respond: gets the failure of the commit, or NULL
  * @checks: a bit for each enum check
  */

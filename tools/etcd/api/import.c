@@ -18,7 +18,7 @@ static struct raft_ioc_status group_status(void)
 	return status;
 }
 
-/* The index of the configuration also reveals a member that came and went between two steps. */
+/* Identifies the membership. The config index also reveals a member that was added and removed. */
 static uint64_t membership(void)
 {
 	return group_status().config_index * (RAFTKO_MEMBERS_MAX + 1) + etcd.n_members;
@@ -76,7 +76,7 @@ static const struct failure *step_check(struct call *c)
 	const struct import *i = c->request;
 	const struct failure *f = import_check(&etcd.store, i);
 
-	/* An unfinished import holds the format, so it can be canceled whoever has joined. */
+	/* An unfinished import pins the format, so a cancel needs no format check. */
 	if (f || i->step == IMPORT_CANCEL)
 		return f;
 	if (i->step >= IMPORT_ADD && (int64_t)staged->used >= etcd.quota)

@@ -114,7 +114,7 @@ static bool branch_is_serializable(const struct list *branch)
 	return true;
 }
 
-/* A transaction that only compares has not asked for a stale result. */
+/* A transaction with only comparisons is linearizable: nothing in it allows a stale read. */
 static bool is_serializable(const struct op *op)
 {
 	const struct txn *t = op->txn;

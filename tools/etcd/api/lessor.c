@@ -7,8 +7,8 @@
 #include "api.h"
 
 #define EXPIRE_MAX	100		/* leases per command, to be fair to other writes */
-#define STEP_MAX	500		/* ms that the lease clock advances in a turn */
-#define GRACE_MS	1000		/* that a lease outlasts its TTL */
+#define STEP_MAX	500		/* largest step of the lease clock per turn, ms */
+#define GRACE_MS	1000		/* a lease outlives its TTL by this much */
 #define STAGGER_MS	500
 #define SILENCE_MIN	1000		/* ms without a commit before a probe */
 #define TTL_MIN		2
@@ -17,8 +17,8 @@ static bool expiry_in_flight;
 
 /*
  * Answers a grant or a renewal.  Other nodes may have counted down since the proposal, so the
- * answer lacks the whole seconds since then, and GRACE_MS covers the fraction.  A TTL of 0 means
- * that the lease is gone, so the call fails if no second remains.
+ * returned TTL is reduced by the whole seconds since then, and GRACE_MS covers the fraction.  A TTL
+ * of 0 means that the lease is gone, so the call fails if no second remains.
  */
 static void lease_confirm(struct call *c, const struct outcome *o)
 {
@@ -197,7 +197,7 @@ void leases_expire(void)
 	if (expiry_in_flight || !l)
 		return;
 	if (l->until > now) {
-		/* Notice a stall while the lease still has most of its time. */
+		/* Probe early, to detect a commit stall well before the lease expires. */
 		if (silence >= MIN(l->until - now, MAX(SILENCE_MIN, (l->until - now) / 3)))
 			commits_probe(NULL);
 		return;

@@ -41,8 +41,8 @@ struct place {
 };
 
 /*
- * Recent writes that acquired a lock on this node.  No delete can cite one of them.  So an owner
- * that repeats its request here needs no new revision, as in etcd.
+ * Revisions of recent writes that acquired a lock on this node. No pending delete is conditional on
+ * one of them. So, as in etcd, an owner that repeats its request here needs no new revision.
  */
 static int64_t acquired[REMEMBERED];
 

@@ -94,7 +94,7 @@ static bool is_at_home(const struct url *u)
 	return !strcmp(u->host, u->home);
 }
 
-/* Another machine's loopback URL can be true with a port of its own, as for a container. */
+/* Another machine's loopback URL may be valid if its port is unique, as with containers. */
 static bool port_is_shared(const struct url *u, const struct list *urls)
 {
 	for (size_t i = 0; i < urls->n; i++) {
@@ -153,7 +153,7 @@ static void members_respond(struct call *c, const struct outcome *o)
 		m->is_learner = p->flags & RAFTKO_LEARNER;
 		text_add(&m->peer_urls, a, arena_print(a, "udp://%s", p->address));
 		list_add(&answer.members, a, m);
-		/* Clients look for endpoints here, also before the log has this daemon's. */
+		/* Clients need this daemon's URLs even before they are in the log. */
 		if (m->id == etcd.self.id) {
 			known = &etcd.self;
 			own_home = home;
@@ -175,7 +175,7 @@ static void members_respond(struct call *c, const struct outcome *o)
 	call_respond(c, (struct response){ &member_answer_message, &answer, o->failure });
 }
 
-/* A stuck node passes no barrier, but its clients need the list to find another node. */
+/* A stuck node cannot complete a barrier, but its clients need the list to find another node. */
 void serve_members(struct call *c)
 {
 	const struct member_request *r = c->request;

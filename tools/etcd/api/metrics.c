@@ -90,7 +90,7 @@ void metrics_call_started(struct stream *s)
 	s->started_ns = raft_clock_ns();
 }
 
-/* Only the first call for a stream counts. */
+/* Counts the stream's final status. Repeated calls are ignored. */
 void metrics_call_ended(struct stream *s, int code)
 {
 	if (!s->method)

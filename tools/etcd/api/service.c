@@ -4,7 +4,7 @@
  */
 #include "api.h"
 
-#define REAP_MS		10		/* the exit of a child process is polled */
+#define REAP_MS		10		/* polling interval for the exit of a child */
 
 /*
  * A header keeps a revision that is already set.  The term is never 0, because clients compare it,
@@ -39,7 +39,7 @@ static bool monitoring_serve(struct stream *s, struct bytes path, struct bytes q
 	return true;
 }
 
-/* A call without error codes has a copy of the failure. */
+/* Compare the text pointers, because routes with has_no_codes copy the failure. */
 static bool failure_is_stuck(const struct failure *f)
 {
 	return f->text == cannot_apply.text;

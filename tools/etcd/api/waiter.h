@@ -10,7 +10,7 @@
 #define OBSERVER	0
 
 /**
- * struct waiter - is woken when its key becomes the owner or is deleted
+ * struct waiter - a stream to wake when its key becomes the owner or is deleted
  * @created: create_revision of its key.  An OBSERVER is woken whenever the owner's key changes
  */
 struct waiter {

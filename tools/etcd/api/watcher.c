@@ -18,7 +18,7 @@
 TAILQ_HEAD(watcher_list, watcher);
 
 /**
- * struct watcher - a client's watch; its key and range end follow it
+ * struct watcher - a client's watch; its key and range end follow in memory
  * @of_stream: in @pending of its stream if the cursor has a backlog, or else in @idle
  * @by_age: in the list of watches with progress notifications
  * @sent_at: time of its last response
@@ -282,7 +282,7 @@ static void watcher_advance(struct watcher *w, int64_t *budget)
 	arena_free(&a);
 }
 
-/* A client resumes after the revision of a progress notification, which must not take it back. */
+/* Clients resume after a progress notification's revision, so a future watch must get none. */
 static bool is_future(int64_t start_revision)
 {
 	return start_revision > etcd.store.revision + 1;
@@ -318,7 +318,7 @@ static bool watch_stream_turn(struct stream *s)
 	return ws->by_id;
 }
 
-/* Before a compaction, which must not cancel a watch only because its turn has not come yet. */
+/* Sends pending events before a compaction, which would otherwise cancel their watches. */
 void watches_flush(void)
 {
 	struct watch_stream *ws;

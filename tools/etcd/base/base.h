@@ -26,7 +26,7 @@ struct bytes {
 	size_t len;
 };
 
-/* All that belongs to one request; freed as a whole. */
+/* The allocations of one request, which are freed together. */
 struct arena {
 	struct arena_chunk *chunks;
 };
@@ -116,7 +116,7 @@ void tree_invalidate(void *item);
 
 /* event.c: the file descriptors that the daemon's loop waits for. */
 
-/* The time of this turn, by a clock that nobody sets or slews. */
+/* The time of this event loop turn, from CLOCK_MONOTONIC_RAW. */
 extern int64_t now_ms;
 
 /* @ready may be NULL.  It must not free another source, which may have an event pending. */

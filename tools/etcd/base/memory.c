@@ -12,7 +12,7 @@
 
 #define CHUNK		992		/* with its header, it fits malloc's per-thread cache */
 #define ALIGN		16
-/* An empty buffer that once was larger gives its memory back. */
+/* A buffer with a larger capacity is freed when it becomes empty. */
 #define BUFFER_KEEP	65536
 
 struct arena_chunk {
@@ -138,7 +138,7 @@ void buffer_print(struct buffer *b, const char *format, ...)
 	b->end += len;
 }
 
-/* Appends @from to @to, and frees @from.  If it has enough headroom, only @to is copied. */
+/* Appends @from to @to, and frees @from.  If @from has enough headroom, only @to is copied. */
 void buffer_move(struct buffer *to, struct buffer *from)
 {
 	size_t len = buffer_len(to);
@@ -187,7 +187,7 @@ int bytes_compare(struct bytes a, struct bytes b)
 	return diff ? diff : (a.len > b.len) - (a.len < b.len);
 }
 
-/* Takes @with from the start of @from.  False if it does not begin so. */
+/* Strips the prefix @with from @from. Returns false if it does not match. */
 bool bytes_start(struct bytes *from, const char *with)
 {
 	size_t len = strlen(with);
@@ -199,7 +199,7 @@ bool bytes_start(struct bytes *from, const char *with)
 	return true;
 }
 
-/* Takes the bytes before the first @end, and @end, from @from.  False if it is not there. */
+/* Splits @from at the first @end: @part gets the head, @from the rest. False without an @end. */
 bool bytes_take(struct bytes *from, const char *end, struct bytes *part)
 {
 	const char *at = memmem(from->data, from->len, end, strlen(end));

@@ -103,7 +103,7 @@ struct compare {
 
 struct txn {
 	struct list compare, success, failure;	/* struct compare, op, op */
-	bool succeeded;				/* no field: which branch is taken */
+	bool succeeded;				/* not encoded: the branch that is taken */
 };
 
 struct txn_answer {
@@ -112,7 +112,7 @@ struct txn_answer {
 	struct list responses;			/* struct op_answer */
 };
 
-/* One of them is not NULL. */
+/* Exactly one member is set. */
 struct op {
 	struct range *range;
 	struct put *put;
@@ -168,7 +168,7 @@ struct watch_create {
 	struct list filters;			/* int64_t: 0 no puts, 1 no deletes */
 };
 
-/* One of them is not NULL.  @cancel has nothing but the id. */
+/* Exactly one member is set. @cancel uses only watch_id. */
 struct watch_request {
 	struct watch_create *create, *cancel;
 	void *progress;
@@ -237,7 +237,7 @@ struct leader_key {
 	int64_t revision, lease;
 };
 
-/* For all calls of locks and elections; each has some of them. */
+/* Shared by all Lock and Election calls. Each uses only some of the fields. */
 struct lock_request {
 	struct bytes name, key, value;
 	int64_t lease;
@@ -264,7 +264,7 @@ struct member_request {
 };
 
 struct health_answer {
-	int64_t status;				/* 1: serves */
+	int64_t status;				/* 1: SERVING */
 };
 
 /* An expiry cites the index of the last renewal, and is ignored if there was a later one. */
@@ -311,8 +311,8 @@ struct import_answer {
 /**
  * struct command - an entry of the log
  * @term: term of the last record that the proposer had applied; in a later one it is void
- * @time: of the store's clock at the proposer, ms
- * @idle: so much of @time has passed since the last record that the proposer had applied
+ * @time: the proposer's estimate of the store's clock, ms
+ * @idle: ms since the last record that the proposer had applied
  * @date: of a grant or renewal, in ms since 1970.  Only TimeToLive uses it
  * @bumps: raise the revision if this is the first command after a restore
  * @restored: with @bumps, the date of that restore in ms since 1970; 0 for the bump of format 2
@@ -415,7 +415,7 @@ extern const struct failure no_key, key_not_found, value_provided, lease_provide
 #define FIELD(type, n, k, member)	NAMED(type, n, k, member, #member)
 #define HEADER(type)	{ FIELD(type, 1, MESSAGE, header), .message = &header_message }
 #define FIELDS(name)	static const struct field name##_fields[]
-/* Messages have the same struct if only their numbers differ. */
+/* @type is separate from @name, so that messages with different field numbers share a struct. */
 #define TABLE(name, type) \
 	const struct message name##_message = { \
 		.size = sizeof(struct type), \

@@ -167,7 +167,7 @@ FIELDS(hash_answer) = {
 
 TABLE(hash_answer, hash_answer);
 
-/* In the log and in snapshots. */
+/* The encoding of a lease in the log and in snapshots. */
 FIELDS(lease) = {
 	{ NAMED(lease_request, 1, INT, id, "ID") },
 	{ NAMED(lease_request, 2, INT, ttl, "TTL") },
@@ -403,7 +403,7 @@ FIELDS(member_request) = {
 
 TABLE(member_request, member_request);
 
-/* Of gRPC's health checking service. */
+/* The response of gRPC's health checking service. */
 FIELDS(health_answer) = {
 	{ FIELD(health_answer, 1, INT, status) },
 };
@@ -500,7 +500,7 @@ void list_add(struct list *l, struct arena *a, void *value)
 {
 	void **more;
 
-	/* Full at each power of two. */
+	/* The capacity is implicit: double it whenever the length is a power of two. */
 	if (!(l->n & (l->n - 1))) {
 		more = arena_get(a, (l->n ? 2 * l->n : 1) * sizeof(*more));
 		if (l->n)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * proto.c - protobuf: of gRPC, of commands in the log, and of snapshots.
+ * proto.c - protobuf encoding for gRPC, log commands and snapshots.
  *
  * All input is untrusted: it comes from clients, and any program can write to the log.
  */
@@ -134,7 +134,7 @@ static void number_store(struct arena *a, const struct field *f, uint64_t number
 		*(uint64_t *)to = number;
 }
 
-/* One value of any kind: @number, or the bytes @s.  False if that does not fit the field. */
+/* Stores @number or @s in the field. Returns false if the value does not match its type. */
 static bool value_read(struct reader *r, const struct field *f, unsigned int wire, uint64_t number,
 		       struct bytes s, void *base, unsigned int depth)
 {
@@ -219,7 +219,7 @@ void *proto_read(struct arena *a, const struct message *m, struct bytes data)
 	return message_read(&(struct reader){ a }, m, data, 0);
 }
 
-/* For commands and snapshots, where skipping a field would make replicas diverge. */
+/* Also reports unknown fields: ignoring one in a command or snapshot makes replicas diverge. */
 void *proto_read_stored(struct arena *a, const struct message *m, struct bytes data,
 			bool *has_unknown)
 {

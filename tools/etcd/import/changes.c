@@ -16,8 +16,8 @@
 #include "import.h"
 
 #define POLL_MS		1000
-#define EXTENSIONS_MAX	2		/* of the observation, by elections */
-#define SKEW_MS		250		/* between the clocks, plus a thousandth of the time */
+#define EXTENSIONS_MAX	2		/* how often elections may extend the observation */
+#define SKEW_MS		250		/* allowed clock skew, plus 0.1% of the elapsed time */
 
 /* etcd's Go client renews the default lease of a session every 20 seconds. */
 int64_t observation_ms = 25000;
@@ -137,7 +137,7 @@ bool changes_check(struct source *s, int64_t newest)
 
 	if (newest <= s->checked)
 		return true;
-	/* A watch from the very revision of a compaction would miss its deletes, and wait. */
+	/* A watch that starts at the compacted revision would miss its deletes, and hang. */
 	if (source_is_compacted(s, s->checked))
 		return false;
 	answer = remote_call(s->remote, &rpc, &(struct watch_request){ &all }, &a);
@@ -164,7 +164,7 @@ bool changes_check(struct source *s, int64_t newest)
 
 /* --- The observation ------------------------------------------------------ */
 
-/* The leases come before the revision, so that a lease that expires in between leaves no keys. */
+/* Read the leases before the revision, so that a lease that expires in between leaves no keys. */
 void changes_begin(struct source *s)
 {
 	struct arena a = {};

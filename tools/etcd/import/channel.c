@@ -13,7 +13,7 @@
 
 #include "import.h"
 
-#define PREFIX_BYTES	5		/* of a message: a compression flag, and the length */
+#define PREFIX_BYTES	5		/* message prefix: compression flag and length */
 #define RESPONSE_MAX	(32 << 20)
 
 static void *call_fail(struct channel *c, int code, const char *text)
@@ -23,7 +23,7 @@ static void *call_fail(struct channel *c, int code, const char *text)
 	return NULL;
 }
 
-/* The status message is percent-encoded, and must not control the terminal. */
+/* Percent-decodes the status message, and replaces unprintable characters. */
 static void error_decode(struct channel *c, const char *text)
 {
 	size_t n = 0;

@@ -28,7 +28,7 @@ static const char unconfirmed[] =
 
 static struct source source;
 static struct remote *destination;
-static const char *_Atomic advice;	/* for an exit at this point, or NULL */
+static const char *_Atomic advice;	/* printed if the program exits now, or NULL */
 
 /* One attempt, at one revision of the source.  @bytes and @hash come from the first pass. */
 static struct attempt {
@@ -182,7 +182,7 @@ static void verify(void)
 	fputs("Verified the copy\n", stderr);
 }
 
-/* A refusal leaves the group as it was. */
+/* Gives up the import, and leaves the group as it was. */
 static _Noreturn void refuse(bool was_importing)
 {
 	if (!was_importing) {
@@ -192,11 +192,11 @@ static _Noreturn void refuse(bool was_importing)
 	exit(1);
 }
 
-/* Returns false if a compaction has cut it short. */
+/* Runs one attempt. Returns false if a compaction of the source interrupted it. */
 static bool copy(bool was_importing)
 {
 	attempt = (struct attempt){ .hash = HASH_EMPTY };
-	/* Close the group to clients before the first pass, which may already be interrupted. */
+	/* Close the group to clients first, in case the first pass is interrupted. */
 	advice = unfinished;
 	step((struct import){ IMPORT_BEGIN, .revision = source.revision });
 	if (!source_scan(&source, page_measure))
@@ -229,11 +229,13 @@ void import_run(struct remote *from, struct remote *to)
 	has_users = source_has_users(&source);
 	while (!copy(was_importing)) {
 		changes_resume(&source);
-		/* The next attempt must not replace an import that has replaced this one. */
+		/*
+		 * An empty step fails if another import has taken over; do not override that one.
+		 */
 		step((struct import){ IMPORT_ADD });
 		fputs("Leases have expired, and the source was compacted: copying again\n", stderr);
 	}
-	/* Leases have run down or expired meanwhile. */
+	/* Resend the leases: their remaining time has shrunk, and some may have expired. */
 	leases_send();
 	advice = unconfirmed;
 	result = step((struct import){ IMPORT_FINISH, .revision = source.checked })->header;

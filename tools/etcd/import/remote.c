@@ -11,7 +11,7 @@
 #include "import.h"
 
 #define RETRIES		10
-#define PAUSE_US	100000		/* times the number of the retry */
+#define PAUSE_US	100000		/* multiplied by the retry count */
 
 _Noreturn void remote_fail(const struct remote *r)
 {

@@ -9,7 +9,7 @@
 #include "import.h"
 #include "text.h"
 
-#define PAGE_BYTES	(2 << 20)	/* aimed at; etcd limits only the number of keys */
+#define PAGE_BYTES	(2 << 20)	/* target size; etcd limits only the number of keys */
 #define PAGE_KEYS_FIRST	16
 #define PAGE_KEYS_MAX	2000
 
@@ -17,7 +17,7 @@ static const struct rpc range_rpc = {
 	"/etcdserverpb.KV/Range", &range_message, &range_answer_message
 };
 
-/* As a key it is the first one, and as the end of a range it is no limit. */
+/* A single NUL byte: the smallest key, or as a range end, no upper bound. */
 const struct bytes key_nul = { "", 1 };
 
 int64_t clock_ms(void)

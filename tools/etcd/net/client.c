@@ -185,7 +185,7 @@ static void clients_resume(void)
 			client_wake(c);
 }
 
-/* Stalled clients go first.  Slow ones follow if that has not freed enough. */
+/* Under memory pressure, close stalled clients first, and slow ones if that is not enough. */
 static void client_shed(struct client *c)
 {
 	if (!exhausted_since || c->charged < BUFFERED_MAX / 2 / server_count.connections)
@@ -309,7 +309,7 @@ void stream_close(struct stream *s)
 	backlog_of(s)->bytes -= buffer_len(&s->body);
 	s->client->partial -= buffer_len(&s->in);
 	stream_enqueue(s, NULL);
-	/* It now counts as woken, so that the end of its calls cannot queue it again. */
+	/* Mark the stream as woken, so that ending its calls cannot queue it again. */
 	s->queue = &s->client->woken;
 	stream_free(s);
 }

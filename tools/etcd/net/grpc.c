@@ -19,15 +19,15 @@
 
 #include "net.h"
 
-#define PREFIX		5		/* of a message: compression flag, 32-bit length */
-#define FRAME_HEAD	9		/* of HTTP/2: length in three bytes, type, flags, stream */
-#define FRAME_MAX	16384		/* after the head: the default of HTTP/2 */
-#define HEADER_MAX	4096		/* of a value that is kept for http_serve() */
+#define PREFIX		5		/* message prefix: compression flag, 32-bit length */
+#define FRAME_HEAD	9		/* HTTP/2 frame header: length, type, flags, stream */
+#define FRAME_MAX	16384		/* HTTP/2's default limit on a frame's payload */
+#define HEADER_MAX	4096		/* longest header value kept for http_serve() */
 #define RESET_SIZE	4
 #define FLUSH_ENOUGH	262144
 #define WINDOW_STREAM	1048576
 #define WINDOW_CLIENT	16777216
-#define PARTIAL_MAX	(32 * MESSAGE_MAX)	/* of all incomplete messages */
+#define PARTIAL_MAX	(32 * MESSAGE_MAX)	/* total size of incomplete messages */
 #define PENDING_MAX	(4 * WAITING_MAX)
 
 #define METADATA(n, v) { \

@@ -37,7 +37,7 @@ struct request {
 
 /* --- Responses ------------------------------------------------------------ */
 
-/* The mapping of etcd's gateway. */
+/* Maps a gRPC code to an HTTP status, as etcd's gateway does. */
 static int status_of(int code)
 {
 	static const short status[GRPC_CODES] = {
@@ -172,7 +172,7 @@ static void http_send(struct stream *s, const struct message *m, const void *fro
 	stream_backlog_add(s, 0);
 }
 
-/* Patroni tries another node only if it gets no response.  On HTTP/2, other calls would suffer. */
+/* Patroni fails over only if it gets no response. Closing HTTP/2 would abort other calls. */
 static bool should_hang_up(const struct stream *s, const struct failure *f)
 {
 	return service.is_stuck(f) && s->client->by->is_serial && s->route->need >= NEED_READS;
@@ -285,7 +285,7 @@ static void gateway_serve(struct stream *s, const struct http_head *h, struct by
 		http_respond(s, 404, bytes_of("Not Found\n"));
 }
 
-/* Older clients use the last two. */
+/* Older clients use /v3beta/ and /v3alpha/. */
 static bool api_prefix_take(struct bytes *path)
 {
 	return bytes_start(path, "/v3/") || bytes_start(path, "/v3beta/") ||
@@ -306,7 +306,7 @@ void http_serve(struct stream *s, const struct http_head *h, struct bytes body)
 	is_call = !s->client->metrics_only && api_prefix_take(&path);
 	if (h->has_origin)
 		stream_refuse(s, 403, "no web page may use this: the request has an Origin");
-	/* A rebound name fails the TLS handshake, and a web page has no password. */
+	/* DNS rebinding cannot get past TLS or a password, so those need no host check. */
 	else if (is_call && !s->client->tls && !s->denied && !host_is_own(host))
 		stream_refuse(s, 403, "the request is for another host: name it in --advertise");
 	else if (is_call)
@@ -392,7 +392,7 @@ static int on_head(parser_t *p)
 	r->is_last |= !p->http_minor || !parser_keeps_alive(p) || c->over_limit;
 	if (p->http_major != 1)
 		return refuse(c, 400, "malformed HTTP request: unsupported version");
-	/* http-parser has all ones for an absent length. */
+	/* http-parser reports a missing Content-Length as UINT64_MAX. */
 	if (p->content_length > BODY_MAX && p->content_length != UINT64_MAX)
 		return refuse(c, 400, too_large.text);
 	if (r->expects_continue && p->http_minor)

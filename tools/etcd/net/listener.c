@@ -21,7 +21,7 @@
 
 #define LISTENERS_MAX	32
 #define FILES_RESERVED	128
-#define OVER_LIMIT_MAX	48		/* of the reserved files */
+#define OVER_LIMIT_MAX	48		/* part of FILES_RESERVED */
 #define OVER_LIMIT_MS	2000
 #define ACCEPT_BATCH	16
 
@@ -197,7 +197,9 @@ static bool needs_v6only(const struct listener *v6)
 	return false;
 }
 
-/* Connections inherit these net_options.  Keep-alives detect a client whose machine has crashed. */
+/*
+ * Connections inherit these socket options.  Keep-alives detect a client whose machine has crashed.
+ */
 static bool listener_bind(struct listener *l)
 {
 	int fd = socket(l->address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -210,7 +212,7 @@ static bool listener_bind(struct listener *l)
 	       !bind(fd, l->address->ai_addr, l->address->ai_addrlen);
 }
 
-/* Comes before the store is loaded, so that a wrong address is reported at once. */
+/* Call before the store is loaded, so that a wrong address is reported at once. */
 void listeners_bind(void)
 {
 	struct listener *l = listeners;
@@ -252,7 +254,7 @@ static bool is_loopback(const struct listener *l)
 	return IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr);
 }
 
-/* A slip in the options can drop the password, and clients that send one would not notice. */
+/* Logs the access control: clients would not notice a password that was omitted by mistake. */
 static void protection_log(const struct listener *l)
 {
 	bool password = !l->metrics_only && service.check_token((struct bytes){});

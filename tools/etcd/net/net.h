@@ -19,12 +19,12 @@
 
 #include "../codec/codec.h"
 
-#define MESSAGE_MAX	(2 << 20)	/* of a gRPC request, as in etcd */
-#define BODY_MAX	(3 << 20)	/* of an HTTP request: MESSAGE_MAX in base64 */
+#define MESSAGE_MAX	(2 << 20)	/* largest gRPC request, as in etcd */
+#define BODY_MAX	(3 << 20)	/* largest HTTP body: MESSAGE_MAX in base64 */
 #define STREAMS_MAX	10000		/* concurrent requests on a connection */
-#define WAITING_MAX	(16 << 20)	/* of a client's pending requests; then reading pauses */
+#define WAITING_MAX	(16 << 20)	/* stop reading a client with this many pending bytes */
 #define OUT_ENOUGH	65536		/* unsent bytes at which a stream is congested */
-#define REQUEST_MS	7000		/* until a request is given up, as in etcd */
+#define REQUEST_MS	7000		/* request timeout, as in etcd */
 #define PEER_NAME_MAX	64
 
 struct call;
@@ -37,21 +37,21 @@ TAILQ_HEAD(stream_list, stream);
 /* What a client needs of this node.  Each value includes those before it. */
 enum need {
 	NEED_NOTHING,
-	NEED_STORE,		/* a member's store that has once been current */
-	NEED_READS,		/* it follows the log */
+	NEED_STORE,		/* the node is a member, and has caught up once */
+	NEED_READS,		/* the store keeps up with the log */
 	NEED_WRITES,		/* small writes commit */
-	NEED_EVENTS,		/* all writes commit, so watches are of use */
-	NEED_LEADER,		/* for a client that asks for one */
-	NEED_HEALTH,		/* not even a brief stall */
+	NEED_EVENTS,		/* large writes commit too; watches need this */
+	NEED_LEADER,		/* a leader is known */
+	NEED_HEALTH,		/* commits are not stalled, even briefly */
 };
 
 /**
  * struct route - a call of etcd's API
- * @path: its name by JSON, after the version; empty if it has none there
- * @method: its name by gRPC
+ * @path: JSON path after the version prefix; empty for a gRPC-only call
+ * @method: gRPC method name
  * @need: it is refused if the node cannot meet this need
- * @has_many: it may have several requests, and several answers to each
- * @has_no_codes: all its failures have the code 2, as in etcd
+ * @has_many: a streaming call, with several requests or responses
+ * @has_no_codes: all its failures have the code 2 (Unknown), as in etcd
  * @is_open: it needs no password: clients ask for it before they have a token
  */
 struct route {
@@ -157,7 +157,7 @@ struct backlog {
  * @peer: its remote address, for the log
  * @tls: NULL for plaintext
  * @detect: identifies the protocol by the first bytes
- * @by: NULL until then
+ * @by: the protocol; NULL until it is detected
  * @session: the protocol's state
  * @woken: streams that need a call of stream_turn()
  * @backlog: of unary and of streaming calls, so that unread watches do not block reads

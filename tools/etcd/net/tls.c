@@ -108,7 +108,7 @@ static int revocation_check(int valid, X509_STORE_CTX *chain)
 	return valid;
 }
 
-/* Like etcd, judge the purpose by the extended key usage alone.  If absent, it has all bits. */
+/* Like etcd, check only the extended key usage. OpenSSL sets all bits if it is absent. */
 static int certificate_check(int valid, X509_STORE_CTX *chain)
 {
 	X509 *cert = X509_STORE_CTX_get_current_cert(chain);
@@ -237,7 +237,7 @@ static void config_free(struct config *config)
 	sk_X509_CRL_pop_free(config->crls, X509_CRL_free);
 }
 
-/* Puts @b in force, or reports why it cannot be used. */
+/* Activates the certificates in @b, or reports why they cannot be used. */
 static bool config_install(const struct bundle *b)
 {
 	struct config config = config_new();

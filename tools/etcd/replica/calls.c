@@ -2,7 +2,8 @@
 /*
  * calls.c - the requests that wait for the log, from the proposal to the answer.
  *
- * A write is answered only after it was applied here, and proposed again only if it was void.
+ * A write is answered only after it was applied here, and proposed again only if it was void, that
+ * is, discarded as stale (see store/apply.c).
  *
  * While no leader is known, writes wait here and not in the library.  They get their term and time
  * when they leave, and would otherwise be void on arrival.
@@ -24,11 +25,11 @@ static CALL_LIST(held);			/* not served until the revision is bumped */
 static CALL_LIST(ready);		/* to be proposed */
 static CALL_LIST(bulk);			/* writes of keys, which also wait for the window */
 static CALL_LIST(upgrading);		/* wait for a change of format to complete */
-static CALL_LIST(sent);			/* the library ends them */
+static CALL_LIST(sent);			/* in flight in libraftko */
 static CALL_LIST(delayed);		/* wait for their deadline */
 static CALL_LIST(sweeping);		/* wait for store_sweep() */
 
-static struct call *bump;		/* in flight, or NULL */
+static struct call *bump;		/* the revision bump in flight, or NULL */
 static bool has_work;			/* the next turn must not wait */
 static int64_t ahead = INT64_MIN;	/* the store's clock minus this node's */
 
@@ -223,8 +224,8 @@ void calls_learn_clock(void)
 }
 
 /*
- * Before the first client.  This daemon cannot know how long the group was idle.  So it assumes
- * a long time, and its first write makes older commands void.
+ * Call before the first client.  This daemon cannot know how long the group was idle.  So it
+ * assumes a long time, and its first write makes older commands void.
  */
 void calls_begin(void)
 {
@@ -351,7 +352,7 @@ static void call_propose(struct call *c)
 	c->command.term = etcd.store.term;
 	c->command.time = ahead + now_ms;
 	c->command.idle = c->command.time - etcd.store.clock;
-	/* A renewal overwrites nothing, so it need not be void because this node's store lags. */
+	/* A renewal overwrites nothing, so keep it valid even if this node's store lags. */
 	if (c->command.renew.n) {
 		c->command.term = MAX(etcd.store.term, etcd.log.term);
 		c->command.idle = 0;
@@ -362,7 +363,7 @@ static void call_propose(struct call *c)
 		c->command.date = date_ms();
 	b.end = 0;
 	command_encode(&b, &c->command, call_format(c));
-	/* The largest key of etcd must fit together with its revisions. */
+	/* An import gets a higher limit, to fit etcd's largest key with its revisions. */
 	if (b.end > (c->command.import ? MESSAGE_MAX : COMMAND_MAX)) {
 		call_fail(c, &too_large);
 		return;

@@ -9,17 +9,17 @@
 
 #include "replica.h"
 
-#define STALL_MS	2000		/* that commands wait under a leader, without a commit */
-#define PROBE_MS	100		/* between probes, because health checks need no password */
+#define STALL_MS	2000		/* time with a leader but no commit that is a stall */
+#define PROBE_MS	100		/* rate limit, because health checks need no password */
 
 const struct failure commits_stalled = {
 	"writes are not being committed: see raftctl status", GRPC_UNAVAILABLE
 };
 
-static CALL_LIST(waiting);		/* for the next probe */
-static CALL_LIST(probing);		/* for the probe in flight */
+static CALL_LIST(waiting);		/* calls that wait for the next probe */
+static CALL_LIST(probing);		/* calls that wait for the probe in flight */
 static bool probe_wanted, probe_in_flight;
-static int64_t waiting_since;		/* for any commit, or 0 */
+static int64_t waiting_since;		/* when the wait for a commit began, or 0 */
 
 /* A command or a snapshot has been applied. */
 void commits_note(void)
@@ -41,7 +41,7 @@ void commits_probe(struct call *c)
 
 static void probe_done(struct call *c, const struct outcome *o)
 {
-	/* The probe may have brought news, such as the start of an import. */
+	/* Check again: entries applied meanwhile may have started an import, for example. */
 	const struct outcome result = { .failure = serving_refusal(NEED_HEALTH) ?: o->failure };
 
 	(void)c;

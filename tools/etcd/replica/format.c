@@ -22,11 +22,11 @@
 
 #define ANNOUNCEMENT	"format=%" PRIu64 ",snapshot=%" PRIu64 ",history=%" PRIu64
 #define TEXT_MAX	96
-#define PAST_HISTORY	1		/* is no group's history */
+#define PAST_HISTORY	1		/* matches no real history */
 
 /**
- * struct announcement - what a daemon says about formats
- * @format: the highest one that it may use
+ * struct announcement - the formats that a daemon supports and stores
+ * @format: the highest format that it may use
  * @snapshot: its snapshot includes the change of format at this index, or 0
  * @history: the name of the log's history, which a restore changes
  */
@@ -165,7 +165,7 @@ int64_t format_restore_revision(void)
 	return revision_of_date(history & ~RAFT_HISTORY_RESTORED);
 }
 
-/* Whether a member's last daemon lacked FORMAT_JUMPS.  A member without any daemon is no proof. */
+/* Whether a member's last daemon lacked FORMAT_JUMPS.  Members that never ran one are ignored. */
 bool format_rules_out_jumps(void)
 {
 	for (const struct raftko_member *m = etcd.members; m < etcd.members + etcd.n_members; m++)
@@ -175,7 +175,7 @@ bool format_rules_out_jumps(void)
 	return etcd.format_max < FORMAT_JUMPS;
 }
 
-/* Whether step 4 is reached, so that commands of the store's format may be proposed. */
+/* Whether all members have a snapshot in the store's format (step 4), so commands may use it. */
 bool format_is_upgraded(void)
 {
 	return store_format(&etcd.store) >= FORMAT_LIBRARY &&
@@ -192,7 +192,7 @@ uint64_t format_member_below(uint64_t format)
 	return etcd.format_max < format ? etcd.self.id : 0;
 }
 
-/* Whether it is worth waiting for step 4. */
+/* Whether all daemons support FORMAT_LIBRARY, so that an upgrade is worth waiting for. */
 bool format_can_upgrade(void)
 {
 	return !format_member_below(FORMAT_LIBRARY);
@@ -219,7 +219,7 @@ void format_announce(void)
 	static void *urls[] = { &url };
 	uint64_t change = etcd.store.format_index;
 
-	/* Readers begin with the snapshot only if the log has lost its first entry. */
+	/* A replay starts from the snapshot only if the first entry was compacted away. */
 	if (stored != change && etcd.log.snapshot >= change && etcd.log.first > 1) {
 		stored = change;
 		warnx("this node stores format %" PRIu64, store_format(&etcd.store));

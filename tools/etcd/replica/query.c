@@ -24,7 +24,7 @@ struct report {
 	size_t len;
 };
 
-/* It is free when @pid is 0.  @call is NULL while the child exits. */
+/* A slot for a child process; free if @pid is 0. @call is NULL while the child exits. */
 struct worker {
 	struct call *call;
 	pid_t pid;
@@ -196,7 +196,7 @@ void query_begin(struct call *c, const struct query *query, bool serializable)
 		call_read(c);
 }
 
-/* The client of @s may have read its responses. */
+/* Retries a read that backpressure has blocked: the client may have read its responses. */
 void query_resume(struct stream *s)
 {
 	struct call *c = LIST_FIRST(&s->calls);

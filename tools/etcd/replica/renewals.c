@@ -7,11 +7,11 @@
  */
 #include "replica.h"
 
-#define RENEW_MAX	2000		/* leases in a command, which fits the smallest log */
+#define RENEW_MAX	2000		/* leases per command; fits the smallest log */
 #define GATHER_MS	100
 
-static CALL_LIST(waiting);		/* for the next renewal */
-static CALL_LIST(carried);		/* by a renewal in flight */
+static CALL_LIST(waiting);		/* keep-alives that wait for the next renewal */
+static CALL_LIST(carried);		/* keep-alives whose renewal is in flight */
 static unsigned int in_flight;
 
 /* Renews the lease of @c->request. */

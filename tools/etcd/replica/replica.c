@@ -12,7 +12,7 @@
 
 #include "replica.h"
 
-/* A put takes at least twice as many bytes of a command, and causes a version and a tombstone. */
+/* Command bytes per version, at least: a put takes 8 or more, for a version and a tombstone. */
 #define BYTES_PER_VERSION	4
 
 static pid_t saver;	/* the child that writes a snapshot, or 0 */

@@ -23,8 +23,8 @@
 #include "../store/store.h"
 
 #define COST_PER_TURN	20000		/* keys that reads and watches may visit in a turn */
-#define COST_TRIVIAL	100		/* so little work never waits for the next turn */
-#define EXPIRE_MS	100		/* between checks of the calls' deadlines */
+#define COST_TRIVIAL	100		/* cheaper reads never wait for the next turn */
+#define EXPIRE_MS	100		/* interval for checking the calls' deadlines */
 
 /* A message of @type, unless @failure is set.  @bytes estimates its size if it may be large. */
 struct response {
@@ -95,7 +95,7 @@ struct daemon_counters {
  * struct daemon - the shared state
  * @group: its name, or NULL for the only group
  * @outcome: of the last command that was applied
- * @log: updated when the leader changes, and five times a second
+ * @log: the group's status; updated when the leader changes, and five times a second
  * @format_max: the highest format that this daemon may use
  * @lowest_revision: no request is served while the revision is lower
  * @jump_postponed: requests are served before a restore's jump, because of an older daemon
@@ -103,11 +103,11 @@ struct daemon_counters {
  * @members: updated five times a second
  * @quota: the smallest --memory of @members, which is that of @smallest_member
  * @doubtful_index: lease renewals up to here may have been applied late
- * @before_compaction: for the store
- * @budget: the rest of COST_PER_TURN
- * @confirmed_at: when the last barrier that has passed began, by now_ms
+ * @before_compaction: copied to the store's hook of that name
+ * @budget: the unused part of COST_PER_TURN
+ * @confirmed_at: start time of the last successful barrier, by now_ms
  * @catching_up: no barrier has passed since the start
- * @stalled: commands have waited in vain under a leader, and none was applied since
+ * @stalled: there was a leader but no commit for STALL_MS, and nothing was applied since
  * @log_is_full: a snapshot is overdue, and the log has no room for a large put
  * @committed_at: the lease clock when the last command was applied
  */

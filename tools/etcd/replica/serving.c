@@ -6,8 +6,8 @@
  * nothing, and cannot see that it misses entries.  So a barrier asks the leader once a second.
  *
  * A node is stuck if it has waited for that barrier, for a commit or for room in its log, and has
- * made no progress for several election timeouts.  It then lets its clients go, until all three
- * waits have ended.  A node that applies entries or advances a snapshot is only slow.
+ * made no progress for several election timeouts.  It then sends its clients to other nodes, until
+ * all three waits have ended.  A node that applies entries or advances a snapshot is only slow.
  */
 #include <err.h>
 #include <sys/param.h>
@@ -15,15 +15,15 @@
 #include "replica.h"
 
 #define BARRIER_MS	1000
-#define STUCK_TIMEOUTS	3		/* of at least a second each */
-#define STEP_MAX_MS	500		/* so that a pause of this process is no wait */
-#define SNAPSHOT_FACTOR	10		/* extends the patience: a long flush shows no progress */
+#define STUCK_TIMEOUTS	3		/* election timeouts, each counted as at least 1 s */
+#define STEP_MAX_MS	500		/* so that a pause of this process barely counts */
+#define SNAPSHOT_FACTOR	10		/* wait longer for a snapshot: flushes show no progress */
 
 const struct failure cannot_apply = {
 	"this node cannot apply the log: use another node, and see raftctl status", GRPC_UNAVAILABLE
 };
 
-static int64_t behind_since;		/* start of the first barrier since one has passed, or 0 */
+static int64_t behind_since;		/* start of the oldest unanswered barrier, or 0 */
 static bool barrier_in_flight, is_stuck;
 
 static bool is_behind(void)
@@ -88,7 +88,7 @@ static void barrier_start(void)
 
 	if (barrier_in_flight || now_ms < next)
 		return;
-	/* A client's barrier is proof enough, and another one would delay the next read. */
+	/* A client's recent barrier suffices, and another one would delay the next read. */
 	if (!behind_since && now_ms < etcd.confirmed_at + BARRIER_MS)
 		return;
 	next = now_ms + BARRIER_MS;
@@ -120,7 +120,7 @@ static bool has_progressed(const struct raft_ioc_status *status)
 	return progressed;
 }
 
-/* If only the commits wait, the cause is on other nodes, whose snapshots cannot be seen here. */
+/* If only commits are stalled, another node may be taking a snapshot, which is invisible here. */
 static bool may_await_snapshot(const struct raft_ioc_status *status)
 {
 	if (!is_behind() && !etcd.log_is_full)

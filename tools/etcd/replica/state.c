@@ -22,7 +22,7 @@ void replica_refresh_status(void)
 	replica_check(raftko_status(etcd.replica, &etcd.log));
 }
 
-/* The deadlines of all renewals that this node has received so far may be too late. */
+/* Marks the renewals received so far as possibly applied late, so their deadlines may be late. */
 void leases_doubt(void)
 {
 	replica_refresh_status();

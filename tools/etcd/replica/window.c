@@ -19,7 +19,7 @@
 #define DELAY_MIN_MS	500
 #define DELAY_MAX_MS	60000
 #define DELAY_COMMITS	4
-#define SMALL_BYTES	(32 << 10)	/* so few bytes form no queue */
+#define SMALL_BYTES	(32 << 10)	/* fewer bytes in flight cause no queueing delay */
 #define VALID_MIN_MS	2000
 #define VALID_COMMITS	40		/* a drain costs about two commits */
 
@@ -29,12 +29,12 @@ static bool is_full;
 static uint64_t drain_end;			/* @proposed when the drain began, or 0 */
 
 static struct {
-	int64_t base_ms;	/* of a commit without a queue */
+	int64_t base_ms;	/* commit latency without queueing */
 	int64_t valid_until;	/* no drain begins earlier */
-	int64_t last_ms;	/* of the last commit */
-	uint64_t timed_end;	/* of the command that measures @base_ms next */
+	int64_t last_ms;	/* latency of the last commit */
+	uint64_t timed_end;	/* end offset of the next command to be timed */
 	int64_t before_ms;	/* @last_ms when that command was proposed */
-	uint64_t bytes;		/* of all nodes, applied since then */
+	uint64_t bytes;		/* bytes applied since then, from all nodes */
 } latency;
 
 static void rate_advance(void)
@@ -48,7 +48,7 @@ static void rate_advance(void)
 	began = now_ms;
 }
 
-/* Counts a proposal.  Returns its end, for window_release(). */
+/* Counts a proposal as in flight. Returns its end offset, for window_release(). */
 uint64_t window_take(size_t bytes)
 {
 	proposed += bytes;

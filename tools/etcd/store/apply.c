@@ -54,7 +54,7 @@ static struct command *command_decode(struct bytes data, uint8_t *format, struct
 	if (*format > FORMAT_MAX || (c && (has_unknown || c->format > FORMAT_MAX)))
 		o->failure = &too_old;
 	else if (!c)
-		o->failure = &too_many_ops;	/* the request was nested almost too deeply */
+		o->failure = &too_many_ops;	/* too deeply nested once inside a command */
 	return o->failure ? NULL : c;
 }
 
@@ -134,8 +134,9 @@ static struct command *reassemble(struct store *s, const struct command *c, uint
 }
 
 /*
- * This compares the last time that the proposer had seen in the log.  Its own clock keeps running
- * while the group is idle, and may be far ahead of the clock of a daemon that started meanwhile.
+ * Uses the last store time that the proposer had seen in the log. The proposer's own clock keeps
+ * running while the group is idle, and may be far ahead of the clock of a daemon that started
+ * meanwhile.
  */
 static bool is_late(const struct store *s, const struct command *c)
 {
@@ -160,7 +161,9 @@ void store_apply(struct store *s, const struct record *r, struct arena *a, struc
 	s->term = r->term;
 	if (!c)
 		return;
-	/* It was in flight during a downgrade, and an older daemon would skip it. */
+	/*
+	 * Discard a command that was in flight during a downgrade: an older daemon would skip it.
+	 */
 	o->is_void = format > store_format(s) || (r->is_packed && store_format(s) < FORMAT_LIBRARY);
 	if (o->is_void)
 		return;

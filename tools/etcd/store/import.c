@@ -58,7 +58,7 @@ void import_set(struct store *s, const struct import *i)
 		return;
 	s->staged = memory_need(sizeof(*s->staged));
 	store_init(s->staged);
-	/* So the staged keys have no history. */
+	/* Keep no history for the staged keys. */
 	s->staged->compacted = INT64_MAX;
 }
 

@@ -53,7 +53,7 @@ struct version *version_at(const struct key *k, int64_t revision)
 	return v && !v->deleted ? v : NULL;
 }
 
-/* Either may be NULL.  @a wins a tie. */
+/* Returns the key that was created first, or @a on a tie. Either may be NULL. */
 static struct key *older_key(struct key *a, struct key *b)
 {
 	return !a || (b && b->newest->kv.create_revision < a->newest->kv.create_revision) ? b : a;

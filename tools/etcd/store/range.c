@@ -7,8 +7,8 @@
 
 #include "store.h"
 
-#define SORT_COST	10		/* of sorting a key, compared with reading it */
-#define SMALL_LIMIT	16		/* selecting so few keys costs about as much as reading */
+#define SORT_COST	10		/* cost of sorting a key, relative to reading it */
+#define SMALL_LIMIT	16		/* up to this limit, sorting costs no more than reading */
 
 /* The keys that a request has selected so far.  A key after @cutoff is beyond its limit. */
 struct selection {

@@ -34,7 +34,7 @@ bool revision_raise(struct store *s, int64_t lowest)
 	return true;
 }
 
-/* The rule of format 2.  The term of a restore is about its date in ms. */
+/* The jump target of format 2. The term after a restore is roughly its date in ms. */
 static int64_t target_by_term(int64_t revision, uint64_t term)
 {
 	return MAX(revision + STEP_MIN, (int64_t)MIN(term, LIMIT_REVISION / PER_TERM) * PER_TERM);
@@ -50,7 +50,7 @@ static int64_t target_by_date(int64_t revision, uint64_t date)
 {
 	int64_t target = revision_of_date(date);
 
-	/* A store that is ahead of the clock must still get further with each later restore. */
+	/* If the revision is ahead of the date, a later restore must still jump further. */
 	return revision < target ? target : revision + target;
 }
 
@@ -59,7 +59,7 @@ bool revision_bump(struct store *s, uint64_t term, uint64_t date)
 {
 	int64_t target = date ? target_by_date(s->revision, date) : 0;
 
-	/* Such a large revision comes from that rule, which other restores may have followed. */
+	/* Only format 2's rule gives such large revisions, and other restores may have used it. */
 	if (!date || s->revision >= LUA_EXACT)
 		target = MAX(target, target_by_term(s->revision, term));
 	return revision_raise(s, target);

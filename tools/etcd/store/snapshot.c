@@ -32,7 +32,7 @@ static void version_save(struct writer *w, struct version *v)
 	item_write(w, (struct saved){ .kv = &v->kv, .deleted = v->deleted });
 }
 
-/* First the versions that are older than the history, in key order. */
+/* Saves the versions older than the last compaction, in key order, and then the history. */
 static void keys_save(struct writer *w, const struct store *s)
 {
 	for (struct key *k = tree_first(&s->keys); k; k = tree_next(k)) {

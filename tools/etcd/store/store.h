@@ -18,7 +18,7 @@
 #define STORE_LATE	7000		/* ms after which a command is void */
 #define LIMIT_OPS	128		/* in each part of a transaction, as in etcd */
 #define LIMIT_TTL	9000000000
-#define LIMIT_REVISION	(INT64_MAX / 2)	/* of a jump */
+#define LIMIT_REVISION	(INT64_MAX / 2)	/* highest target of a revision jump */
 
 /*
  * Formats of the log and of snapshots.  format.c decides which one is in force.  The second has
@@ -34,11 +34,11 @@
 
 #define LIMIT_REQUEST	(3 << 19)	/* bytes, as in etcd */
 
-/* The advised size of the log, and the size that draws a warning, in sizes of the store. */
+/* Ratios of log size to store size: the recommended one, and the warning threshold. */
 #define LOG_PER_STORE		10
 #define LOG_PER_STORE_MIN	7
 
-/* Work is estimated in keys read.  So many bytes count as one key. */
+/* Work is estimated in keys read.  This many bytes count as one key. */
 #define BYTES_PER_COST	256
 
 LIST_HEAD(lease_keys, key);
@@ -135,7 +135,7 @@ struct store_counters {
  *
  * The following fields are local, and do not affect the result of a command:
  *
- * @swept: store_sweep() continues so many versions after @first
+ * @swept: store_sweep() continues this many versions after @first
  * @used: bytes of keys, versions and leases
  * @now: this node's lease clock, ms; the daemon advances it
  * @before_compaction: the last chance to read the old history; may be NULL

@@ -21,7 +21,7 @@ struct deletion {
 	bool prev_kv;
 };
 
-/* Counting at a past revision may visit each later change, so a transaction must not try it. */
+/* Estimates without counting at the past revision, which could visit every later change. */
 static int64_t past_range_cost(struct store *s, struct range r)
 {
 	int64_t changes = s->last - history_from(s, r.revision);
@@ -100,7 +100,7 @@ static bool compare_key(void *comparison, struct version *v)
 	return kv_is(c->request, &v->kv);
 }
 
-/* It must hold for all keys of the range.  A missing key has no value, and its numbers are 0. */
+/* A comparison must hold for all keys in its range. A missing key has no value, and numbers 0. */
 static bool compare_holds(struct store *s, const struct compare *c)
 {
 	const struct key_value missing = {};

@@ -13,16 +13,16 @@
 
 #include "store.h"
 
-/* Of a response, unless a single revision has more. */
+/* Limits for one response. A single revision may exceed them. */
 #define EVENTS_MAX	1000
 #define BYTES_MAX	1048576
 
-#define MISSES_MAX	16		/* other versions in a row, before the index is used */
+#define MISSES_MAX	16		/* non-matching versions in a row before using the index */
 
 /**
  * struct shortcut - the remaining versions of a watch's range, for one response
  * @versions: in the order of the history, if @is_complete
- * @limit: of their number.  With more, the history is scanned
+ * @limit: with more versions than this, the history is scanned instead
  * @next: the first of @versions that may be ahead of the cursor
  */
 struct shortcut {
@@ -95,7 +95,7 @@ static size_t event_add(struct watch_answer *answer, const struct store *s, cons
 	struct event *e = arena_get(a, sizeof(*e));
 	struct version *previous = NULL;
 
-	/* As in etcd, this is a read at the revision before, unless the key was created. */
+	/* As in etcd, prev_kv is the value at the previous revision. A new key has none. */
 	if (w->prev_kv && v->kv.mod_revision > s->compacted && v->kv.version != 1)
 		previous = v->older;
 	while (previous && previous->kv.mod_revision == v->kv.mod_revision)
