@@ -58,7 +58,7 @@ static bool turn_is_over(struct raftko *r)
 	return r->held.len > HELD_MAX || rko_now() >= r->now + TURN_MS;
 }
 
-/* Take the command that is being applied out of the position. */
+/* Roll the position back to before the command that is being applied. */
 void rko_apply_undo(struct raftko *r)
 {
 	r->applied -= !r->parts;
@@ -72,7 +72,7 @@ RKO_INLINE void apply_command(struct raftko *r, struct rko_applied *a,
 	char *end = (char *)c->data + c->len, next = *end;
 	int error;
 
-	/* Before the call, for raftko_position(). */
+	/* Advance the position first, because apply may call raftko_position(). */
 	r->applied = c->index - !a->ends_entry;
 	r->parts = a->ends_entry ? 0 : c->part;
 	r->result_len = 0;
@@ -172,11 +172,11 @@ static void read_failed(struct raftko *r, int error)
 		rko_fail(r, error, "cannot read the log: %s; see the kernel log", strerror(-error));
 }
 
-/* Returns false if the turn ends before the buffer does. */
+/* Returns false if the turn ends before all buffered records are applied. */
 static bool apply_records(struct raftko *r)
 {
 	struct rko_reading *rd = &r->reading;
-	/* A snapshot can only begin between entries, so not every turn may end inside one. */
+	/* Stop after finishing a partly applied entry: snapshots begin only between entries. */
 	bool began_inside = r->parts;
 
 	rd->count = 0;
@@ -187,7 +187,7 @@ static bool apply_records(struct raftko *r)
 		if (record->flags == RAFT_RECORD_SNAPSHOT) {
 			if (r->held.len)
 				return false;
-			/* The snapshot may be newer than its record, so later records are void. */
+			/* The snapshot may be newer than its record, so drop later records. */
 			rd->len = 0;
 			rko_snapshot_load(r);
 			return false;
@@ -203,7 +203,7 @@ static bool apply_records(struct raftko *r)
 	return !r->error;
 }
 
-/* At most one buffer and about TURN_MS, so that the program's other work gets its turn. */
+/* Apply at most one buffer, for about TURN_MS, so as not to starve the program's other work. */
 static void apply_batch(struct raftko *r)
 {
 	struct rko_reading *rd = &r->reading;

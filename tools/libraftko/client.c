@@ -71,7 +71,7 @@ static bool record_has(const struct raft_record *record, const struct rko_reques
 	       !memcmp((const char *)record + record->size + skip, q->data, q->len);
 }
 
-/* The kernel takes any command with a used number for a retry.  The log shows if it is one. */
+/* The kernel treats any command with a used number as a retry. Check that against the log. */
 static bool number_was_taken(struct raftko *r, const struct raft_ioc_propose *call,
 			     const struct rko_request *q)
 {

@@ -31,7 +31,7 @@
 #define RKO_INDEX_ONLY		0x20000	/* a barrier does not wait for the state machine */
 
 /**
- * struct rko_log - the replicated log: /dev/raft, or the imitation in test_log.c
+ * struct rko_log - the replicated log: /dev/raft, or the mock in test_log.c
  * @call: like ioctl(), but returns a negative errno
  * @read: like read(), but returns a negative errno
  * @seek: moves the cursor unless @index is 0, and returns the cursor
@@ -77,7 +77,7 @@ enum rko_stage {
 	RKO_SENT,		/* accepted commands, by serial */
 	RKO_BARRIER,		/* barriers that wait for the next RAFT_IOC_READ */
 	RKO_BARRIER_ASKED,	/* barriers whose RAFT_IOC_READ has begun, by serial */
-	RKO_LEASE,		/* the same two for barriers with RAFTKO_LEASE */
+	RKO_LEASE,		/* the same two stages, for barriers with RAFTKO_LEASE */
 	RKO_LEASE_ASKED,
 	RKO_CONFIRMED,		/* barriers that wait for the state machine */
 	RKO_OPENING,		/* requests for a session */
@@ -112,7 +112,7 @@ struct rko_job {
 	struct rko_worker *worker;
 };
 
-#define RKO_BARRIER_JOBS	4	/* the module has as many rounds of reads in flight */
+#define RKO_BARRIER_JOBS	4	/* the module's limit on read rounds in flight */
 
 enum {
 	RKO_JOB_LEASE, RKO_JOB_SESSION, RKO_JOB_SNAPSHOT, RKO_JOB_PROPOSE, RKO_JOB_RESUME,
@@ -165,7 +165,7 @@ struct rko_proposals {
  * @done_fd: eventfd that raftko_saved() writes
  * @fd: of @file
  * @refusals: how often the kernel was too busy for @file
- * @lacking_room: free bytes of the temporary file's disk, which the last save has filled
+ * @lacking_room: the free disk space, in bytes, that was too small for the last save
  * @probe_at: until this time, a save needs more room than @lacking_room
  * @probe_ms: the last such pause, or 0
  * @later: the state machine is still writing @file
@@ -267,10 +267,10 @@ struct rko_call {
  * @deadline: no request expires earlier
  * @history: the history that the state belongs to, 0 if unknown
  * @applied: the state includes all entries up to this index
- * @parts: and so many commands of the next entry
+ * @parts: number of commands of the next entry that the state also includes
  * @reported: the last index given to RAFT_IOC_APPLIED; for a client, by the node's state machine
  * @load_at: the snapshot was unreadable: when to try again
- * @told_term: of the last call of leader_changed, as is @told_leader
+ * @told_term: the term last passed to leader_changed; likewise @told_leader
  * @again: another turn is needed at once
  * @ended: the group has stopped or failed
  * @resuming: the position of raftko_resume() is not verified yet
@@ -278,7 +278,7 @@ struct rko_call {
  * @undated: a stack of the requests since the last turn, which have no deadline yet
  * @posted: calls that another thread has left for the next turn, see loop.c
  * @loading: the stream that the state machine is loading, or NULL.  It ends at @loading_index
- * @error: final
+ * @error: the first fatal error; never cleared
  * @buffer: RKO_BUFFER bytes, for entries that are packed or compared, and snapshots
  * @spare: a stack of ended requests, for reuse
  * @read_serial: of the last RAFT_IOC_READ for barriers

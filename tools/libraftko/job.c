@@ -79,7 +79,7 @@ static int worker_create(struct raftko *r, struct rko_job *job)
 	return error;
 }
 
-/* May the job start now?  If it only pauses after an error, a turn is scheduled. */
+/* May the job start now? If it is backing off after an error, schedule a turn for the retry. */
 bool rko_job_ready(struct raftko *r, const struct rko_job *job)
 {
 	if (r->now < job->retry_at)
@@ -137,7 +137,7 @@ void rko_job_free(struct rko_job *job)
 	}
 	thread = w->thread;
 	w->memory = job->memory;
-	/* A snapshot needs no quorum, and refers to a file that is about to be closed. */
+	/* Wait for a snapshot ioctl: it needs no quorum, and its file is about to be closed. */
 	if (job->request != RAFT_IOC_SNAPSHOT &&
 	    atomic_compare_exchange_strong(&w->state, &busy, ABANDONED)) {
 		pthread_detach(thread);
@@ -148,7 +148,7 @@ void rko_job_free(struct rko_job *job)
 	worker_free(w);
 }
 
-/* In a forked child, where the worker's thread does not exist. */
+/* Reset the job in a forked child, where the worker thread does not exist. */
 void rko_job_forget(struct rko_job *job)
 {
 	if (job->worker)

@@ -17,7 +17,7 @@
 
 enum { POST_STOP = 1, POST_SNAPSHOT = 2 };
 
-/* Milliseconds. */
+/* Monotonic time in milliseconds. */
 uint64_t rko_now(void)
 {
 	struct timespec now;
@@ -127,7 +127,7 @@ static void take_posted(struct raftko *r)
 		r->saving.requested = true;
 }
 
-/* A function without a result cannot be refused, so it also works while another thread runs. */
+/* A void function cannot return -EBUSY, so queue the call if another thread has the handle. */
 static void post(struct raftko *r, unsigned int call)
 {
 	int entered = rko_enter(r);
@@ -172,7 +172,7 @@ static void turn_or_abort(struct raftko *r)
 {
 	if (!r->error)
 		turn(r);
-	/* After the turn, which may have consumed the wake-up of the other thread. */
+	/* Check after the turn, which may have consumed the posting thread's wake-up. */
 	if (r->posted) {
 		take_posted(r);
 		eventfd_write(r->wake, 1);

@@ -53,7 +53,7 @@ void rko_outcome_hold(struct raftko *r, const struct rko_applied *a, const char 
 	held->len = len;
 }
 
-/* A replay doubles the commands of a stored state, unless a load has replaced that state first. */
+/* A replay applies commands twice to a stored state, unless a snapshot has replaced that state. */
 static void warn_of_replay(struct raftko *r)
 {
 	const struct rko_applied *first = (const void *)r->held.data;
@@ -63,7 +63,7 @@ static void warn_of_replay(struct raftko *r)
 	r->replay_end = 0;
 }
 
-/* End a batch or a load. */
+/* Call commit after a batch or a snapshot load, and then deliver the held results. */
 void rko_outcome_commit(struct raftko *r)
 {
 	struct raftko_position position;

@@ -62,7 +62,7 @@ int rko_stream_check_open(struct raftko *r, FILE **stream, int fd, const char *c
 	return rko_fail(r, -EBADF, "%s has closed its stream: leave that to the library", callback);
 }
 
-/* For a child that continues the stream.  If another thread holds it, that thread continues it. */
+/* Flush, as the child may go on using the stream. Skip a stream that another thread is using. */
 static void flush_if_idle(FILE *file)
 {
 	if (!file || ftrylockfile(file))
@@ -180,7 +180,10 @@ int rko_owner_check(struct raftko *r)
 		is_ours = owner->has_run || !*owner->claim;
 	} else if (rko_is_client(r) &&
 		   (owner->has_run || *owner->claim || owner->thread || !r->pending_bytes)) {
-		/* Only a client with unsent requests moves, as one process alone may send them. */
+		/*
+		 * The child gets its own client. A new client with unsent requests is excluded,
+		 * because only one process may send them.
+		 */
 		rko_renew_client(r);
 		owner->thread = NULL;
 		owner->has_run = true;
@@ -193,7 +196,7 @@ int rko_owner_check(struct raftko *r)
 	return is_ours ? 0 : refuse_process(r);
 }
 
-/* Before the first turn.  Of all processes with a copy of the handle, one succeeds. */
+/* Claim the handle before its first turn. Of all processes with a copy, only one succeeds. */
 int rko_owner_claim(struct raftko *r)
 {
 	lock_owners();

@@ -149,7 +149,10 @@ static bool is_packable(const struct raftko *r, const struct rko_request *q)
 	       q->len <= PACK_COMMAND_MAX;
 }
 
-/* A twin skips whole entries.  So they begin small, or it could skip all of a short test. */
+/*
+ * The twin replica of raftko_open_test() skips whole entries. Keep the first entries small, or it
+ * could skip all of a short test.
+ */
 static uint32_t pack_limit(const struct raftko *r, const struct batch *b)
 {
 	return r->has_twin ? r->status.last + b->n : UINT32_MAX;

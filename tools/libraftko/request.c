@@ -6,8 +6,8 @@
 
 #define TIMEOUT_DEFAULT_MS	30000
 #define EXPIRE_EVERY_MS		10		/* limits the scans of all requests */
-#define LOG_RESERVE		(64 << 10)	/* bytes of a log that commands never get */
-#define SPARE_BYTES		(256 << 10)	/* of ended requests that are kept for reuse */
+#define LOG_RESERVE		(64 << 10)	/* log bytes that commands cannot use */
+#define SPARE_BYTES		(256 << 10)	/* limit on finished requests kept for reuse */
 #define KNOWN_FLAGS		(RAFTKO_LEASE | RAFTKO_NO_RESULT | RAFTKO_SAME_COMMAND | \
 				 RKO_FIRST_ATTEMPT | RKO_INDEX_ONLY)
 
@@ -67,7 +67,7 @@ inline int rko_request_options(struct raftko *r, struct raftko_request *to,
 	else
 		error = rko_copy_sized(to, sizeof(*to), from, offsetof(typeof(*to), flags));
 	to->size = sizeof(*to);
-	/* Without a session, the history is a field that the library would ignore. */
+	/* Reject a history without a session, rather than silently ignore it. */
 	if (!error && to->history && !to->session)
 		error = -E2BIG;
 	if (error || to->flags & ~(uint64_t)KNOWN_FLAGS)
@@ -213,7 +213,9 @@ void rko_requests_expire(struct raftko *r)
 	if (r->deadline <= r->now) {
 		r->deadline = RKO_NEVER;
 		expire_stage(r, RKO_QUEUED, r->proposals.refused ?: -ETIMEDOUT);
-		/* The kernel times a client's command, and may know that it is committed. */
+		/*
+		 * The kernel handles a client's timeout, as it may know that the command committed.
+		 */
 		if (!rko_is_client(r))
 			expire_stage(r, RKO_SENT, -ETIMEDOUT);
 		for (int stage = RKO_BARRIER; stage < RKO_STAGES; stage++)

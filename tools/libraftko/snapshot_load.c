@@ -49,7 +49,7 @@ static void report_results(struct raftko *r)
 			rko_results_report(r, result, result->data);
 }
 
-/* A load may also read the descriptor, and then ferror() does not know of a failure. */
+/* load may bypass stdio and read the descriptor, so ferror() can miss a failure. */
 static bool has_broken(FILE *in, off_t size, int load_error)
 {
 	char byte;
@@ -144,7 +144,7 @@ void rko_snapshot_load(struct raftko *r)
 	rko_propose_snapshot_loaded(r);
 }
 
-/* For a resumed state, which has no results of sessions. */
+/* Load only the sessions' results from the snapshot, because a resumed state lacks them. */
 void rko_snapshot_load_results(struct raftko *r)
 {
 	struct raft_ioc_snapshot_open snapshot;

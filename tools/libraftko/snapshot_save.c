@@ -13,8 +13,8 @@
 #include <sys/statvfs.h>
 
 #define RETRY_MS	1000
-#define STUCK_MS	5000	/* that a save may keep the log full */
-#define BUSY_WARN_AT	5	/* refusals */
+#define STUCK_MS	5000	/* how long a save may keep the log full */
+#define BUSY_WARN_AT	5	/* warn after this many EBUSY errors */
 #define PROBE_MIN_MS	30000
 #define PROBE_MAX_MS	600000
 #define FULL_BYTES	(1 << 20)	/* a full disk may still report some room */
@@ -75,7 +75,7 @@ static int flush(FILE *file)
 		return -errno;
 	if (!ferror(file))
 		return 0;
-	/* stdio forgets why a write failed.  The file is useless now, so ask with more writes. */
+	/* stdio does not keep errno. The file is useless now, so write more to get the error. */
 	lseek(fileno(file), 0, SEEK_END);
 	for (int i = 0; i < 32; i++)
 		if (write(fileno(file), block, sizeof(block)) < 0)
@@ -289,7 +289,7 @@ static bool is_due(struct raftko *r)
 	struct rko_saving *s = &r->saving;
 
 	inspect_current(r);
-	/* A fixed index, which even a state machine that always lags a little will reach. */
+	/* Fix the target index, so that even a state machine that always lags will reach it. */
 	s->due = is_wanted(r) ? s->due ?: r->status.applied : 0;
 	if (!s->due || r->applied < MAX(s->due, r->status.snapshot) || r->parts)
 		return false;

@@ -11,7 +11,7 @@ static int fetch(struct raftko *r, struct raft_ioc_status *st, struct raft_ioc_p
 {
 	int error;
 
-	/* The child of a replica, as for a save, gets the status at the time of the fork. */
+	/* A forked child, such as one that saves, gets the status as of the fork. */
 	if (r->dev < 0 && !r->error) {
 		*st = r->status;
 		return peers ? rko_owner_check(r) : 0;

@@ -17,9 +17,9 @@
 #define RKO_TEST_ENTRIES	(1 << 22)
 #define RKO_TEST_BYTES		(sizeof(void *) * (64 << 20))
 
-/* An entry that has no record has the length 0. */
+/* Entries that read() skips, such as no-ops, have record.len 0. */
 struct rko_test_entry {
-	uint64_t hash;		/* of its results, 0 until a replica has applied it */
+	uint64_t hash;		/* hash of the results; 0 until a replica has applied the entry */
 	struct raft_record record;
 	struct raft_record_session session;
 	char data[];

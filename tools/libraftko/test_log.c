@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR MIT
 /*
- * test_log.c - an imitation of /dev/raft on a group in memory.
+ * test_log.c - a mock of /dev/raft on a group in memory.
  *
  * It answers the ioctls that the library makes, so a test runs the same loop as a real replica.
  */
@@ -100,7 +100,7 @@ static int propose_batch(struct rko_test_replica *t, const struct raft_ioc_propo
 	return error;
 }
 
-/* The library asks only about rejected commands.  Like a restarted kernel, this has no results. */
+/* Look up a rejected command's original entry. Like a restarted kernel, return no result. */
 static int find_original(const struct rko_test_group *g, struct raft_ioc_propose *call)
 {
 	call->result_state = RAFT_RESULT_NONE;
@@ -159,7 +159,10 @@ static bool is_decided(const struct rko_test_replica *t, const struct raft_ioc_w
 	return wait->value <= t->node->decided && visible(t) == t->node->applied;
 }
 
-/* The commands of a deaf node must be committed, so it hears the barrier that prepares one. */
+/*
+ * A node with RAFTKO_TEST_DEAF must still commit commands, so answer the barriers that only prepare
+ * a command (RKO_INDEX_ONLY).
+ */
 static bool prepares_command(const struct raftko *r, const struct raft_ioc_read *call)
 {
 	const struct rko_request *q;
