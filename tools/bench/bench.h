@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * bench.h - what the programs that measure share: the command line, the pace of
- * a load, the processors' time and the report, so that the module, etcd and
- * libraft are measured and printed by the same code.
+ * bench.h - code that the benchmarks share: options, pacing, CPU time and the report. The module,
+ * etcd and libraft are thus measured in the same way.
  */
 #ifndef _RAFT_BENCH_H
 #define _RAFT_BENCH_H
@@ -63,13 +62,13 @@ struct bench_args {
 };
 
 /**
- * struct bench_result - what came out
- * @hist: latencies of what was done
- * @elapsed_ns: from the first to the last
- * @busy_ns: that all processors together were not idle meanwhile; 0: not asked
- * @failed: certainly not done
- * @unknown: may be done
- * @note: a word on how, or NULL
+ * struct bench_result - the result of a benchmark
+ * @hist: latencies of the successful requests
+ * @elapsed_ns: duration of the measurement
+ * @busy_ns: non-idle time, summed over all CPUs; 0: not measured
+ * @failed: number of requests that failed
+ * @unknown: number of requests with an unknown outcome
+ * @note: a remark for the report, or NULL
  */
 struct bench_result {
 	struct raft_hist hist;
@@ -83,9 +82,9 @@ struct bench_result {
 /**
  * struct bench_pace - says when each request of a load is due
  * @args: count, seconds, rate
- * @begin_ns: when the first one was
+ * @begin_ns: start time of the load
  * @idle_ns: bench_idle_ns() at that time
- * @next: number of the next one
+ * @next: number of the next request
  * @measure_from_ns: end of the warm-up; UINT64_MAX until it is known
  * @arrival_ns: due time of the latest random arrival
  */
@@ -119,7 +118,7 @@ int bench_follow(const struct bench_args *args);
 int bench_visible(const struct bench_args *args, struct bench_result *r);
 int bench_read_after_write(const struct bench_args *args, struct bench_result *r);
 
-/* modes.c: what a commit rests on */
+/* modes.c: disk and network baselines */
 int bench_fsync(const struct bench_args *args, struct bench_result *r);
 int bench_udp_server(const struct bench_args *args);
 int bench_udp(const struct bench_args *args, struct bench_result *r);

@@ -67,7 +67,7 @@ configuration() {
 	for i in "${!hosts[@]}"; do printf '%s\n' '[Peer]' "Id = $((i + 1))" "Address = ${addresses[i]}:$PORT"; done
 }
 
-# field NAME: of the JSON in $REPLY.
+# field NAME: prints that number from the JSON in $REPLY.
 field() { grep -oP "\"$1\": ?\K\d+" <<<"$REPLY"; }
 ms() { printf '%d.%03d' $(($1 / 1000000)) $(($1 / 1000 % 1000)); }
 line() { printf '%-44s %10s %10s %12s\n' "$@"; }

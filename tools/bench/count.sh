@@ -6,7 +6,7 @@
 #   count.sh [PART...]             prints the tables
 #   count.sh --record [PART...]    also updates the record, and its tables in performance.rst
 #   count.sh --profile [PART...]   also prints the instructions by function (make profile)
-#   count.sh --tap                 counts the guard, and prints TAP
+#   count.sh --tap                 runs the part "guard", and prints TAP
 #
 #   guard     batches and single commands, with and without a key
 #   module    the guard, io_uring, libraftko, large commands, and no segmentation offload

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # count_guest.sh PART... - runs in the guest of count.sh, which describes the parts. The module is
-# $LAB_OUT/today.ko, and any other module there runs the guard. Leaves the results of the loads in
-# $LAB_OUT/runs.jsonl; their nanoseconds are instructions.
+# $LAB_OUT/today.ko, and any other module there runs only the part "guard". Leaves the results of
+# the loads in $LAB_OUT/runs.jsonl; their nanoseconds are instructions.
 set -eu
 RAFT_TOOLS=/run/count RAFT_KO=none KO_LOG=16M KO_RETAIN=8192
 # shellcheck source=tools/lab/netns.sh
@@ -12,7 +12,7 @@ RAFT_TOOLS=/run/count RAFT_KO=none KO_LOG=16M KO_RETAIN=8192
 # shellcheck source=tools/bench/systems.sh
 . tools/bench/systems.sh
 
-# The clock jumps while the guest waits for the host, so nothing may come from there under load.
+# The clock jumps while the guest waits for the host, so copy all programs in before the load.
 mkdir -p $RAFT_TOOLS /run/memory/{1,2,3}
 cp /usr/bin/chrt "$LAB_OUT"/* $RAFT_TOOLS
 cd $RAFT_TOOLS
@@ -50,7 +50,7 @@ disks_up() {
 	modprobe scsi_debug add_host=3 per_host_store=1 dev_size_mb=192 ndelay=500000
 	for dev in /dev/sd{a,b,c}; do
 		until_true test -b $dev
-		# scsi_debug would take 50 ms for a cache flush, which only the peers need.
+		# scsi_debug would take 50 ms for a cache flush, which only libraft and etcd need.
 		echo 'temporary write through' | tee "/sys/block/${dev##*/}"/device/scsi_disk/*/cache_type >/dev/null
 		mkfs.ext4 -q -F -b 4096 -N 512 -J size=4 -E lazy_itable_init=0 $dev
 		mkdir -p /run/disk/$((i += 1))
@@ -70,10 +70,10 @@ readers_wait() {
 	pids=()
 }
 
-# ko_loads memory|disk ''|', key': starts a group, which on disks is read on every node. Its log is
-# compacted at about 16,400 entries, then after each 8,200. A load of 8,192 commands covers one such
-# period, with the compaction in its middle. The cost of a compaction varies, so shorter periods
-# would not repeat.
+# ko_loads memory|disk ''|', key': starts a group, with a reader on each node if it uses disks. Its
+# log is compacted at about 16,400 entries, then after each 8,200. A load of 8,192 commands covers
+# one such period, with the compaction in its middle. The cost of a compaction varies, so shorter
+# periods would not give repeatable counts.
 ko_loads() {
 	ko_up "/run/$1" 100 1000 ${2:+"Keys=$PWD/key"}
 	thread=$(pgrep '^raft/' | sed -n "${leader}p")

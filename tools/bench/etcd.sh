@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# etcd.sh - owns where etcd and keepalived are on this host; source it after tools/lab/lib.sh.
-# Their packages are not installed, for then they would be started on this machine.
+# etcd.sh - fetches etcd and keepalived; source it after tools/lab/lib.sh. The packages are only
+# unpacked, because installing them would start their daemons on the host.
 
-# unpack NAME PROGRAM PACKAGE...: the directory of these packages.
+# unpack NAME PROGRAM PACKAGE...: unpacks the packages into the cache, and prints the directory.
 unpack() (
 	dir=$CACHE/$1
 	lab_lock "$1"
@@ -18,14 +18,14 @@ unpack() (
 	echo "$dir"
 )
 
-# unpack_etcd: the directory of its programs.
+# unpack_etcd: prints the directory of etcd's programs.
 unpack_etcd() {
 	local dir
 	dir=$(unpack etcd usr/bin/etcdctl etcd-server etcd-client)
 	echo "${dir:+$dir/usr/bin}"
 }
 
-# unpack_keepalived: the directory of it and its libraries.
+# unpack_keepalived: prints the directory that holds keepalived and its libraries.
 unpack_keepalived() {
 	unpack keepalived usr/sbin/keepalived keepalived libnl-genl-3-200 libsnmp40 libsensors5 libpci3
 }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * etcd_client.c - loads a member of etcd: puts, and linearizable reads of a key,
- * which are its read barrier.
+ * etcd_client.c - a load generator for etcd: puts, and linearizable reads of one key, which are
+ * etcd's equivalent of a read barrier.
  *
  *   bench-etcd propose|read [OPTION...] ADDRESS:PORT     options of raft-bench
  *
- * One process, one thread, one connection for all clients, gRPC without JSON: a
- * client that costs etcd little, so that etcd is what is measured.  Each client
- * has a key of its own, so the store does not grow by keys.
+ * All clients share one thread and one gRPC connection, to keep the client's overhead out of the
+ * measurement. Each client reuses its own key, so the number of keys stays constant.
  */
 #include "bench.h"
 
@@ -19,12 +18,12 @@
 
 #define PUT		"/etcdserverpb.KV/Put"
 #define RANGE		"/etcdserverpb.KV/Range"
-#define HEAD_MAX	64u	/* of gRPC and of a message before its value */
+#define HEAD_MAX	64u	/* bytes of a request before its value */
 
 /**
- * struct client - has one request on its way or waits until one is due
+ * struct client - a client, with at most one request in flight
  * @call: the request
- * @due_ns: if it waits, else 0
+ * @due_ns: when to send the next request, or 0 if none is waiting
  * @begin_ns: latency counts from here
  */
 struct client {
@@ -37,7 +36,7 @@ static struct bench_args args = { .threads = 1, .size = 64, .seconds = 5 };
 static struct bench_result result;
 static struct bench_pace pace;
 static struct client clients[BENCH_CLIENTS_MAX];
-static unsigned int active;	/* clients that have not come to the end */
+static unsigned int active;	/* clients that have not finished */
 static struct grpc grpc;
 
 static size_t varint(uint8_t *p, uint32_t v)
@@ -99,7 +98,7 @@ static void client_next(struct client *c)
 
 static void client_done(struct grpc_call *call)
 {
-	struct client *c = (struct client *)call;	/* its first member */
+	struct client *c = (struct client *)call;	/* @call is the first member */
 
 	if (call->status) {
 		if (!result.unknown++)
@@ -111,7 +110,7 @@ static void client_done(struct grpc_call *call)
 	client_next(c);
 }
 
-/* Makes what is due. Returns how long nothing more is, ns; -1: for ever. */
+/* Sends the requests that are due. Returns the ns until the next one, or -1 if none waits. */
 static int64_t due(void)
 {
 	uint64_t now = raft_clock_ns(), next = UINT64_MAX;
@@ -147,8 +146,8 @@ static int load(void)
 
 /**
  * main() - run a load
- * @argc: as above
- * @argv: as above
+ * @argc: number of arguments
+ * @argv: see the top of this file
  *
  * Return: the exit code: 0 all done, 1 failed, 2 usage, 3 outcome unknown.
  */

@@ -18,7 +18,7 @@
 #   link    the link to the client goes down
 #   check   its health check fails
 #   killed  the program is killed
-#   still   the whole node stands still, while its clocks go on
+#   still   the whole node freezes, while its clocks keep running
 # machine: um-sim --faults -m 1024 -t 3000
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
@@ -40,12 +40,12 @@ service=$1 system=${2%-fast} version=2 advert=1
 export TICK_MS=50 RAFT_TOKEN=0		# the other tools have no token
 
 ticker() { echo "$RAFT_TOOLS/module-ticker" "$TICKS" "$1"; }
-# become I CMD...: at node I.
+# become I CMD...: execs CMD in the network namespace of node I.
 become() { exec nsenter "--net=/run/netns/n$1" "${@:2}"; }
 
-# --- What keeps the service on one node ----------------------------------------
+# --- The failover managers -----------------------------------------------------
 
-# SYSTEM_at I [CHECK] becomes the daemon of node I.
+# SYSTEM_at I [CHECK]: execs the daemon of node I.
 lead_begin() { raft_load; raft_conf g 3; raft_up g 1 2 3; }
 lead_at() {
 	# shellcheck disable=SC2046
@@ -60,7 +60,7 @@ etcdctl_at() {
 		lock service $(ticker "$1")
 }
 
-# The service of keepalived is a unit of its own, here: a process whose id is in a file.
+# keepalived would control a separate systemd unit. A process with a PID file mocks that unit.
 keepalived_begin() {
 	cat >/run/service <<-END
 		#!/bin/sh
@@ -110,9 +110,9 @@ keepalived_at() {
 		--pid="/run/keepalived.$1.pid" --vrrp_pid="/run/vrrp.$1.pid"
 }
 
-# --- Nodes, as systemd keeps them ----------------------------------------------
+# --- Mock systemd units --------------------------------------------------------
 
-# unit I: while $cgroups/unit.I is there.
+# unit I: keeps restarting the daemon of node I while $cgroups/unit.I exists.
 unit() {
 	local group=$cgroups/unit.$1 check=''
 	[ "$failure" != check ] || check="/usr/bin/test ! -e /run/sick.$1"
@@ -151,7 +151,7 @@ end() {
 	done
 }
 
-# --- What goes wrong -------------------------------------------------------------
+# --- Failures ------------------------------------------------------------------
 
 killed_on() { pkill -KILL -f "^$(ticker "$1")"; }
 killed_off() { :; }
@@ -166,7 +166,7 @@ link_off() { port "s$1" up; }
 check_on() { touch "/run/sick.$1"; }
 check_off() { rm "/run/sick.$1"; }
 
-# node_fault I WORD: to the thread of raft.ko there.
+# node_fault I WORD: injects that fault into raft.ko's thread on node I.
 node_fault() {
 	local file
 	file=$(grep -l "^node $1\$" /sys/kernel/debug/raft/*/progress 2>/dev/null) || return 0
@@ -209,7 +209,7 @@ measure_address() {
 	"${failure}_off" "$old"
 }
 
-# The program has run on one node for a while; that node is $at.
+# Succeeds if the last 50 ticks came from one node, and sets $at to that node.
 settled() {
 	sleep 1
 	at=$(tail -n 50 "$TICKS" 2>/dev/null | cut -d' ' -f3 | uniq -c | awk '$1 == 50 { print $2 }')

@@ -89,11 +89,11 @@ static int session_start(struct grpc *g)
 }
 
 /**
- * grpc_connect() - connect
- * @g: @done is set; the rest (out)
- * @address: IPv4 address:port; must stay
+ * grpc_connect() - open a connection
+ * @g: the connection; the caller sets only @g->done
+ * @address: IPv4 address:port; must outlive the connection
  *
- * Return: 0, -EINVAL if that is no address, -ENOMEM, or what connect() says.
+ * Return: 0, -EINVAL for a bad address, -ENOMEM, or a socket error.
  */
 int grpc_connect(struct grpc *g, const char *address)
 {
@@ -162,7 +162,7 @@ int grpc_start(struct grpc *g, const char *path, struct grpc_call *call)
 	return 0;
 }
 
-/* All that HTTP/2 lets us send now.  Frames share a system call, as in other gRPC clients. */
+/* Send all that flow control allows.  Frames share a system call, as in other gRPC clients. */
 static int out(struct grpc *g)
 {
 	const uint8_t *data;
@@ -177,12 +177,11 @@ static int out(struct grpc *g)
 }
 
 /**
- * grpc_run() - send, wait once and take what came; calls g->done
+ * grpc_run() - send requests, poll once, and call g->done for each completed call
  * @g: the connection
- * @wait_ns: for so long at most; < 0: until something comes
+ * @wait_ns: timeout; negative for none
  *
- * Return: 0, -ECONNRESET if the other end hung up, -EPROTO, or what the socket
- * says.
+ * Return: 0, -ECONNRESET if the other end hung up, -EPROTO, or a socket error.
  */
 int grpc_run(struct grpc *g, int64_t wait_ns)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * grpc.h - unary gRPC calls over one HTTP/2 connection, many at a time, in one
- * thread: the least that a client of etcd can be.  Looks at no answer but its
- * status.
+ * grpc.h - a minimal client for etcd: concurrent unary gRPC calls over one HTTP/2 connection, in
+ * one thread. Only the status of a response is read.
  */
 #ifndef _RAFT_BENCH_GRPC_H
 #define _RAFT_BENCH_GRPC_H
@@ -14,11 +13,11 @@
 #include <stdio.h>
 
 /**
- * struct grpc_call - one call; the caller's, free for the next when it is done
- * @body: the message, with room for a head of GRPC_HEAD bytes before it
- * @len: of head and message
- * @sent: of them
- * @status: grpc-status, -1: none came
+ * struct grpc_call - one call; the caller allocates it, and may reuse it after completion
+ * @body: the message, with room for a header of GRPC_HEAD bytes before it
+ * @len: length of header and message
+ * @sent: bytes sent so far
+ * @status: grpc-status, or -1 if none was received
  */
 struct grpc_call {
 	uint8_t *body;
@@ -34,9 +33,9 @@ struct grpc_call {
  * @fd: its socket
  * @out: writes to @fd
  * @buffer: of @out
- * @address: where to
+ * @address: the server's address
  * @session: HTTP/2
- * @done: is told that a call is done; may make it anew
+ * @done: completion callback; may restart the call
  */
 struct grpc {
 	int fd;

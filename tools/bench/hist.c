@@ -40,7 +40,7 @@ void raft_hist_add(struct raft_hist *h, uint64_t ns)
 	raft_hist_add_many(h, ns, 1);
 }
 
-/* The same for the @count commands of a batch. */
+/* Adds the same latency for each of the @count commands of a batch. */
 void raft_hist_add_many(struct raft_hist *h, uint64_t ns, uint64_t count)
 {
 	if (!h->n || ns < h->min)
@@ -53,9 +53,9 @@ void raft_hist_add_many(struct raft_hist *h, uint64_t ns, uint64_t count)
 }
 
 /**
- * raft_hist_merge() - count all that another one has
+ * raft_hist_merge() - add the samples of another histogram
  * @h: the histogram
- * @other: the other one
+ * @other: the histogram to add
  */
 void raft_hist_merge(struct raft_hist *h, const struct raft_hist *other)
 {
@@ -74,11 +74,11 @@ void raft_hist_merge(struct raft_hist *h, const struct raft_hist *other)
 }
 
 /**
- * raft_hist_quantile() - the latency that a part of all stays below
+ * raft_hist_quantile() - compute a quantile of the latencies
  * @h: the histogram
- * @q: the part, 0.99 for p99
+ * @q: the quantile, 0.99 for p99
  *
- * Return: ns, the upper end of the step, never above the largest; 0 if empty.
+ * Return: the bucket's upper bound in ns, capped at the largest sample; 0 if empty.
  */
 uint64_t raft_hist_quantile(const struct raft_hist *h, double q)
 {

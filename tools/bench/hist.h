@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * hist.h - a histogram of latencies: 64 steps per power of two, 1.6 % at worst.
+ * hist.h - a histogram of latencies: 64 buckets per power of two, for an error of at most 1.6 %.
  */
 #ifndef _RAFT_HIST_H
 #define _RAFT_HIST_H
@@ -12,11 +12,11 @@
 
 /**
  * struct raft_hist - a histogram
- * @n: how many values
- * @sum: of them, ns
- * @min: least, ns
+ * @n: number of samples
+ * @sum: sum of the samples, ns
+ * @min: smallest, ns
  * @max: largest, ns
- * @bucket: how many in each step
+ * @bucket: number of samples in each bucket
  */
 struct raft_hist {
 	uint64_t n;

@@ -1,21 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# hold.sh - `make hold`: which heartbeat is enough to stay leader on a machine that is under
-# stress: raft.ko beside libraft and etcd, on Debian's stock kernel with two processors.
+# hold.sh - `make hold`: finds the shortest heartbeat interval at which a leader survives on a
+# stressed machine. Compares raft.ko, libraft and etcd on Debian's stock kernel with two CPUs.
 #
 #   OUT=build/hold    hold.json, hold.rst
 #   SHORT=1           as in Documentation/performance.rst, about seven minutes
 #   SYSTEMS="ko libraft-rt etcd-rt libraft etcd"   -rt: real-time (ksoftirqd too), memory locked
 #   STORAGES="disk mem nvme stable"  STRESS="none busy fifo1 fifo50 leader50
 #   memory leadermem io leaderio flood fork"  HEARTBEATS="100 50 20 10 5 2 1"  in ms  SECONDS_EACH=5  TRIES=3
-#   PARTS="hold checks"  CHECK=20   its heartbeat in ms
+#   PARTS="hold checks"  CHECK=20   the heartbeat of "checks", in ms
 #   KERNEL=um         raft.ko alone under User-mode Linux: native speed, one processor
 #   KO=FILE           another build of the module    NICE=-15   of the virtual machine
 #   ADD=1             keep what was measured before in OUT
 #   REPORT=1          measure nothing, report what is in OUT/runs.jsonl
 #
-# Needs root (packages are installed, none of them a kernel). The machine is started for each
-# system, storage and stress anew; hold_guest.sh says what is done there.
+# Needs root to install packages (no kernel). Boots a new VM for each combination of system, storage
+# and stress, and runs hold_guest.sh in it.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
@@ -35,7 +35,7 @@ fi
 : "${HEARTBEATS:=100 50 20 10 5 2 1}" "${SECONDS_EACH:=5}" "${TRIES:=3}" "${PARTS:=hold checks}" "${CHECK:=20}"
 mkdir -p "$OUT"
 
-# sample FILE: the host's processes that want a processor, twice a second.
+# sample FILE: writes the host's number of runnable processes to FILE, twice a second.
 sample() {
 	while sleep 0.5; do cut -d' ' -f4 /proc/loadavg | cut -d/ -f1 >"$1"; done
 }

@@ -1,17 +1,17 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# hold_guest.sh SYSTEM STORAGE STRESS PART... - runs in the guest of hold.sh: owns one stress
-# and one system under it. A line of JSON for each try goes to $LAB_OUT/runs.jsonl, what the
-# tracepoints of raft.ko said to $LAB_OUT/trace-*, a line for people to stdout. Parts:
+# hold_guest.sh SYSTEM STORAGE STRESS PART... - runs in the guest of hold.sh, and tests one system
+# under one stress. Writes a line of JSON for each try to $LAB_OUT/runs.jsonl, raft.ko's traces to
+# $LAB_OUT/trace-*, and progress to stdout. Parts:
 #
-#   hold     for each heartbeat h of $HOLD_HEARTBEATS, longest first, elections after 5 h to
+#   hold     for each heartbeat h of $HOLD_HEARTBEATS, longest first, with timeouts of 5 h to
 #            10 h: 10 proposals a second, the stress for $HOLD_SECONDS; held if no node has
-#            a new term. Tried $HOLD_TRIES times at most; who does not hold goes no further.
-#   checks   of raft.ko alone, heartbeats of $HOLD_CHECK ms: under the stress the leader's group
-#            is ended; a new one, whose disk hangs (storage disk)
+#            a new term. Stops at the first h that fails $HOLD_TRIES times.
+#   checks   raft.ko only, with heartbeats of $HOLD_CHECK ms, under stress: stops the leader;
+#            then, in a new group, hangs the leader's disk (except with storage mem)
 #
-# Who proposes and who ends the stress are real-time processes above the stress: they stand
-# for the world outside.
+# The client and the timer that ends the stress have a higher real-time priority than the stress,
+# because they represent the outside world.
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 RAFT_DIR=/lab/none RAFT_PATIENCE=20 LEADER_LIMIT=20 KO_LOG=16M NODE_GROUPS=1
@@ -33,7 +33,7 @@ tracing=/sys/kernel/tracing
 
 progress() { printf '%s, %s, %s, %3d s: %s\n' "$(system_name "$system")" "$storage" "$stress" $((SECONDS - started)) "$*"; }
 
-# above CMD...: as a real-time process that no stress keeps away.
+# above CMD...: runs CMD at a higher real-time priority than any stress.
 above() { chrt -f 90 "$@"; }
 
 host_load() {
@@ -77,19 +77,19 @@ begin() { # begin HEARTBEAT
 	"${system}_up" "/lab/$storage" "$1" $((5 * $1))
 }
 
-# It may be another leader by then, and the trace is of one.
+# Find the leader again: it may have changed, and the trace filters by leader.
 settle() { sleep 1; "${system}_find_leader"; }
 
 end() { "${system}_down" || progress "does not end"; }
 
-# load_on SECONDS: in the background; its result in /run/load. A higher rate alone would overload
-# etcd in the emulator.
+# load_on SECONDS: starts a background load, with its result in /run/load. A higher rate alone would
+# overload etcd in the emulator.
 load_on() {
 	( chrt -f -p 90 $BASHPID; exec >/run/load; "${system}_load" propose -s 64 -t 16 -r 10 -T "$1" ) &
 	load=$!
 }
 
-# try HEARTBEAT N: 0 if it held.
+# try HEARTBEAT N: succeeds if the term did not change under the stress.
 try() {
 	local h=$1 n=$2 before after was held=false line=''
 	if ! begin "$h"; then
@@ -153,13 +153,13 @@ checks() {
 	[ "$storage" = mem ] || check stall stall_disk
 }
 
-# The three disks: of a kind that writes through its cache when asked to, or not.
+# Sets $disks to the three disks: NVMe devices for storage nvme, otherwise virtio or ubd.
 disks_find() {
 	local glob='/dev/[uv]*d[abc]' i
 	if [ "$storage" = nvme ]; then
 		glob='/dev/nvme?n1'
 		modprobe nvme
-		# They are looked for in the background.
+		# The driver probes the devices asynchronously.
 		for ((i = 0; i < 100; i++)); do
 			[ "$(compgen -G "$glob" | wc -l)" != 3 ] || break
 			sleep 0.1
@@ -182,7 +182,7 @@ disks_up() {
 	[ $i = 3 ]
 }
 
-# A disk that keeps what it was given, flushed or not, as one with a capacitor does.
+# Models disks with power-loss protection, which need no cache flush.
 stable() {
 	local dev
 	for dev in $disks; do echo "write through" >"/sys/block/${dev##*/}/queue/write_cache"; done

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # latency_guest.sh sets the variables
-# latency_faults.sh - the loads of latency_guest.sh that run under packet loss, or beside a sick node.
+# latency_faults.sh - the loads of latency_guest.sh that run under packet loss, or with a faulty
+# node.
 
 # shape NODE EXTRA_DELAY_US [NETEM_OPTION...]: both directions of the node's own link.
 shape() {

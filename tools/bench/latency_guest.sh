@@ -43,7 +43,8 @@ node_up() {
 	mkfs.ext4 -q -b 4096 -N 1024 -J size=32 -E lazy_itable_init=0,lazy_journal_init=1 "/dev/model$1" &&
 		mkdir -p "/lab/$1" "$RAFT_SYSFS/$1" && mount "/dev/model$1" "/lab/$1" && raft_mount_sysfs "$1" &&
 		uplink "$1" $((round_trip / 2)) &&
-		# The peers use TCP, which would otherwise restart slow start after each pause.
+		# libraft and etcd use TCP, which would otherwise restart slow start after each
+		# pause.
 		ns "$1" sysctl -qw net.ipv4.tcp_slow_start_after_idle=0
 }
 
@@ -86,7 +87,7 @@ cluster_down() {
 	leader=''
 }
 
-# on NODE MODE OPTION...: the system's client, on that node.
+# on NODE MODE OPTION...: runs the system's benchmark client on that node.
 on() { leader=$1 "${system}_load" "$2" -s 256 "${@:3}"; }
 
 # A rate needs a whole second, which is too expensive to simulate for the faster loads.
@@ -98,7 +99,7 @@ writers() {
 	on "$leader" propose -t "$1" --warm-up $(($1 * 8)) "${length[@]}" "${@:2}"
 }
 
-# at_random NODE MODE OPTION...: with enough clients for five times the limit.
+# at_random NODE MODE OPTION...: Poisson arrivals, with enough clients to cover five round trips.
 at_random() {
 	on "$1" "$2" -t $((32 + arrivals * round_trip / 200000)) -r $arrivals --random --warm-up 100 "${@:3}"
 }
@@ -120,7 +121,7 @@ compact() {
 		ctl "$leader" snapshot g --file /run/state --index "$(raft_get g "$leader" applied)" >/dev/null && nap 2
 }
 
-# catch_up COUNT COMMAND...: a follower misses so many entries of 4 KiB. The time runs from the end of
+# catch_up COUNT COMMAND...: a follower misses COUNT entries of 4 KiB. The time runs from the end of
 # the partition, while the command runs.
 catch_up() {
 	local commit field began ended writes
@@ -211,7 +212,8 @@ measure() {
 
 machine_up || die "cannot set up the machine"
 for load in "${@:3}"; do
-	# These depend on the contents of the log, or on the history of the congestion window.
+	# These loads need a new cluster: they depend on the log's contents or the congestion
+	# window.
 	[[ -z $leader || $load != @(writers-@(150|[2-9]00)|large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
 		cluster_down
 	[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"

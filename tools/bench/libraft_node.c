@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * libraft_node.c - one node of a cluster on Debian's libraft (cowsql's raft): the
- * peer that raft.ko is compared with, as its users would build it: libuv, TCP,
+ * system that raft.ko is compared with, as its users would build it: libuv, TCP,
  * durable files.
  *
  *   bench-libraft ID DIR HEARTBEAT_MS ELECTION_MS ADDRESS:PORT...   of node 1, 2, ...
  *
- * Lines on stdin ask for something, a line on stdout answers: "leader" prints
+ * Each line on stdin is a request, answered by a line on stdout: "leader" prints
  * the id of the leader or 0, "term" the term; "low-latency" turns off snapshots, and
- * Nagle's algorithm on the open connections; "propose" and "read" with options as of raft-bench
+ * Nagle's algorithm on the open connections; "propose" and "read" with the options of raft-bench
  * run a load at the leader, and print its result.
  *
- * The clients are in this process: no system call and no switch lies between
- * them and the library, in its favour.  A read is raft_barrier(), which is an
- * entry in the log: the library knows nothing cheaper.
+ * The clients run in this process, which favours libraft: they need no system call or context
+ * switch. A read is a raft_barrier(), which appends a log entry; libraft has nothing cheaper.
  *
  * libraft has no group commit.  With --gather, this program adds one: commands wait
  * while a raft_apply() is in flight, and then share the next one.
@@ -39,7 +38,7 @@ struct client {
 	uint64_t begin_ns;	/* latency counts from here */
 	int timer;		/* timerfd; open loop only */
 	uv_poll_t poll;
-	struct client *next;	/* that shares its raft_apply() */
+	struct client *next;	/* next client in the same raft_apply() */
 };
 
 struct load {
@@ -47,7 +46,7 @@ struct load {
 	struct bench_args args;
 	struct bench_pace pace;
 	struct bench_result result;
-	unsigned int active;	/* clients that have not come to the end */
+	unsigned int active;	/* clients that have not finished */
 	struct client *gathered;	/* clients that wait for the next raft_apply() */
 	bool gathering;		/* a raft_apply() is in flight, or more clients are about to come */
 	struct client clients[BENCH_CLIENTS_MAX];
@@ -63,13 +62,13 @@ struct node {
 	uint64_t applied;
 	size_t len;		/* of @line */
 	char line[LINE_MAX_BYTES];
-	struct load *load;	/* that runs, or NULL */
+	struct load *load;	/* the running load, or NULL */
 };
 
 static void client_next(struct client *c);
 static void gathered_propose(struct load *load);
 
-/* The state machine counts. */
+/* The state machine only counts commands. */
 
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf,
 		     void **result)
@@ -112,7 +111,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 	return 0;
 }
 
-/* A load: clients that each have one request on its way. */
+/* Load generation: each client has one request in flight. */
 
 static void timer_closed(uv_handle_t *handle)
 {
@@ -265,7 +264,7 @@ static void client_next(struct client *c)
 		client_request(c);
 		return;
 	}
-	/* libuv's own timers count in ms.  One in the past fires at once. */
+	/* libuv's timers have only ms resolution. A timerfd set in the past fires at once. */
 	at.it_value.tv_sec = due / RAFT_NS_PER_S;
 	at.it_value.tv_nsec = due % RAFT_NS_PER_S;
 	timerfd_settime(c->timer, TFD_TIMER_ABSTIME, &at, NULL);
@@ -312,7 +311,7 @@ static void load_start(struct node *node, const struct bench_args *args)
 	load_put(load);
 }
 
-/* What is asked for on stdin. */
+/* Requests on stdin. */
 
 static void disable_nagle(uv_handle_t *handle, void *arg)
 {
@@ -435,8 +434,8 @@ static int node_start(struct node *node, char **argv, int n, unsigned int id)
 
 /**
  * main() - run a node until stdin ends or it is killed
- * @argc: as above
- * @argv: as above
+ * @argc: number of arguments
+ * @argv: see the top of this file
  *
  * Return: the exit code.
  */

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# memory.sh [ENTRIES...] - the kernel memory of a node with Memory=4M, and with so many commands of
+# memory.sh [ENTRIES...] - the kernel memory of a node with Memory=4M, and with ENTRIES commands of
 # 64 bytes in its log. The default is 10000 and 1000000.
 # machine: um -m 2560 -t 3000 --ext4 8G
 set -eu

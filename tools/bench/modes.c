@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * modes.c - what a commit rests on, measured alone: the disk and the network.
+ * modes.c - baselines for the commit latency: durable writes and UDP round trips.
  */
 #include "bench.h"
 
@@ -25,8 +25,8 @@ static bool more(const struct bench_args *args, uint64_t n, uint64_t end_ns)
 }
 
 /*
- * A new file, never one that is there: what it held would be lost.  It is
- * unlinked at once and written in full, so that overwrites are in place.
+ * Create a new file, so that no existing data is overwritten. Unlink it at once, and fill it so
+ * that later writes are in place.
  */
 static int file_make(const char *target, char *buf, const char **note)
 {
@@ -49,7 +49,7 @@ static int file_make(const char *target, char *buf, const char **note)
 			goto error;
 	if (fsync(fd))
 		goto error;
-	/* O_DSYNC cannot be set later: open the file again, by its number. */
+	/* O_DSYNC cannot be set with fcntl(), so reopen the file through /proc. */
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	flags = O_RDWR | O_CLOEXEC | O_DSYNC;
 	i = open(path, flags | O_DIRECT);
@@ -172,7 +172,7 @@ int bench_udp_server(const struct bench_args *args)
 	}
 }
 
-/* Wait for the datagram with number @n; late ones of before are passed over. */
+/* Wait for datagram @n, and skip late replies to earlier ones. */
 static int udp_await(int fd, char *buf, uint64_t n, uint64_t end_ns)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };

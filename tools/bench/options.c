@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * options.c - the command line of the programs that measure.
+ * options.c - command-line parsing for the benchmarks.
  */
 #include "bench.h"
 
@@ -70,16 +70,16 @@ static void option_set(struct bench_args *args, int c, char *text, uint64_t v)
  * bench_options_read() - read a command line: options, mode, target
  * @argc: of main()
  * @argv: of main(); stays in use
- * @args: defaults (in), what was asked for (out)
+ * @args: defaults (in), parsed options (out)
  *
- * Return: 0, 1 if only help was asked for, -1 if it makes no sense.
+ * Return: 0, 1 for --help, or -1 for a usage error.
  */
 int bench_options_read(int argc, char **argv, struct bench_args *args)
 {
 	uint64_t v = 0;
 	int c;
 
-	optind = 0;	/* a program may read several */
+	optind = 0;	/* bench-libraft parses several command lines */
 	while ((c = getopt_long(argc, argv, "g:t:b:s:n:T:r:ljh", options,
 				NULL)) != -1) {
 		if (c == 'h')

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * pace.c - when a load's next request is due, and how busy the machine was.
+ * pace.c - request pacing and CPU time accounting.
  *
- * Closed loop: at once, when the client's last one is answered.  Open loop: at
- * fixed or random times whatever became of those before; latency counts from
- * that time, so that a stall is felt by all who would have come during it (no
- * coordinated omission).
+ * In a closed loop, a client sends its next request when the last one completes. In an open loop,
+ * requests are due at fixed or random times, regardless of earlier ones. Latency counts from the
+ * due time, so a stall affects all requests due during it (no coordinated omission).
  */
 #include "bench.h"
 
@@ -24,7 +23,7 @@
 /**
  * bench_pace_start() - begin a load now
  * @pace: the pace (out)
- * @args: count, seconds and rate; must stay
+ * @args: count, seconds and rate; must outlive @pace
  */
 void bench_pace_start(struct bench_pace *pace, const struct bench_args *args)
 {
@@ -60,10 +59,10 @@ static uint64_t arrival_ns(struct bench_pace *pace, uint64_t n)
 
 /**
  * bench_pace_take() - take the next request
- * @pace: the pace; any thread
- * @due_ns: when it is to be made, of raft_clock_ns(); 0: at once (out)
+ * @pace: the pace; may be shared by threads
+ * @due_ns: when to send the request, by raft_clock_ns(); 0: at once (out)
  *
- * Return: whether there is one, else the load is over.
+ * Return: false if the load is over.
  */
 bool bench_pace_take(struct bench_pace *pace, uint64_t *due_ns)
 {
@@ -135,7 +134,7 @@ static uint64_t exact_idle_ns(void)
 }
 
 /**
- * bench_idle_ns() - how long the processors have been idle since the boot
+ * bench_idle_ns() - how long the CPUs have been idle since the boot
  *
  * Return: ns, the sum of all; in steps of 10 ms, unless root asks on a machine with one CPU.
  */
@@ -159,11 +158,11 @@ uint64_t bench_idle_ns(void)
 }
 
 /**
- * bench_busy_ns() - how long all processors together were not idle
- * @idle_before_ns: bench_idle_ns() when it began
- * @elapsed_ns: how long ago that was
+ * bench_busy_ns() - the non-idle time in an interval, summed over all CPUs
+ * @idle_before_ns: bench_idle_ns() at the start of the interval
+ * @elapsed_ns: length of the interval
  *
- * What runs in interrupts and softirqs counts, whoever it was for.
+ * Includes all time in interrupts and softirqs, even if it is unrelated to the load.
  *
  * Return: ns.
  */

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * raft-bench.c - latency and throughput of proposals and read barriers, and of
- * what they rest on.
+ * raft-bench.c - latency and throughput of proposals and read barriers, and of the underlying disk
+ * and network.
  *
- * Closed loop: each thread proposes its next command when its last one is
- * committed, so latency under N threads is that of N clients, not of a queue.
- * Readers do the same with barriers.  With --batch a thread does so for several
- * clients at once: one call has a command of each, and what it takes is the latency
- * of each.  Open loop (--rate): as pace.c says; the threads are how many commands may
- * be on their way.
+ * Closed loop: each thread proposes its next command when its last one is committed, so latency
+ * under N threads is that of N clients, not of a queue. Readers do the same with barriers.  With
+ * --batch a thread submits one command for each of several clients in one call, whose duration is
+ * the latency of each command. Open loop (--rate): see pace.c; the number of threads limits the
+ * commands in flight.
  */
 #include "bench.h"
 
@@ -24,13 +23,13 @@
 
 #define ROUND_DIGITS	10
 
-/* What the threads share; a thread stops at the first error of its own. */
+/* State shared by the threads. Each thread stops at its own first error. */
 struct loop {
 	const struct bench_args *args;
 	pid_t pid;
 	pthread_barrier_t start;
 	struct bench_pace pace;
-	pthread_mutex_t lock;		/* result and complaint */
+	pthread_mutex_t lock;		/* protects @result and @complained */
 	struct bench_result *result;
 	bool complained;
 };
@@ -40,7 +39,7 @@ struct client {
 	unsigned int number;
 	int fd;
 	pthread_t thread;
-	char *bytes;			/* a command after the other */
+	char *bytes;			/* the commands of a batch, back to back */
 	struct raft_ioc_command *commands;
 	uint64_t n;
 	uint64_t session;		/* 0 without --session */
@@ -65,7 +64,7 @@ static void client_error(struct client *c, int error)
 	pthread_mutex_unlock(&l->lock);
 }
 
-/* A command names its round, client and process.  So no two are alike, as far as they have room. */
+/* Each command contains its round, client and PID, so it is unique unless it is too short. */
 static void commands_init(struct client *c)
 {
 	const struct bench_args *args = c->loop->args;
@@ -115,7 +114,7 @@ static int client_once(const struct client *c)
 	return raft_ioc_submit(c->fd, &p);
 }
 
-/* Those of a batch that is not whole do not count. */
+/* If a batch fails in part, none of its commands are counted. */
 static int client_loop(struct client *c, struct raft_hist *hist)
 {
 	uint64_t before;
@@ -181,7 +180,7 @@ static int client_open(const struct bench_args *args)
 	return -1;
 }
 
-/* Threads run from the barrier on, so start all of them or none. */
+/* The threads wait for each other at a barrier, so all of them must start. */
 static int clients_run(struct client *clients, struct loop *loop)
 {
 	const struct bench_args *args = loop->args;
@@ -195,7 +194,7 @@ static int clients_run(struct client *clients, struct loop *loop)
 	if (n < threads) {
 		bench_fail("only %u threads of %u could be started", n,
 			   threads);
-		exit(1);	/* the others wait for ever */
+		exit(1);	/* the started threads are stuck at the barrier */
 	}
 	bench_pace_start(&loop->pace, args);
 	pthread_barrier_wait(&loop->start);
@@ -271,7 +270,7 @@ static int overview(FILE *out)
 }
 
 /**
- * main() - measure one thing
+ * main() - run one benchmark
  * @argc: see overview()
  * @argv: see overview()
  *

@@ -123,7 +123,7 @@ static int after_write(const struct bench_args *args, struct bench_result *r, bo
 	return err ? bench_fail("%s: %s", args->mode, strerror(-err)) : 0;
 }
 
-/* From a proposal on another node until it has returned, and a reader here has the command. */
+/* Times a proposal on another node, until it has returned and a local reader has the command. */
 int bench_visible(const struct bench_args *args, struct bench_result *r)
 {
 	return after_write(args, r, false);

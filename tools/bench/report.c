@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * report.c - prints what was measured, for a person or as JSON.
+ * report.c - prints the results as text or JSON.
  */
 #include "bench.h"
 
@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 /**
- * bench_fail() - say what went wrong
+ * bench_fail() - print an error message
  * @fmt: as printf, without a newline
  *
  * Return: 1, the exit code.
@@ -116,7 +116,7 @@ static void result_print(const struct bench_args *args,
 
 /**
  * bench_report() - print a result
- * @args: what was asked for; the format
+ * @args: the options, which also select the format
  * @r: the result
  */
 void bench_report(const struct bench_args *args, const struct bench_result *r)

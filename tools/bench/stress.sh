@@ -1,28 +1,28 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# stress.sh - owns what keeps a machine from running who should run; source it in a guest
-# after systems.sh.
+# stress.sh - CPU, memory, disk and network stress; source it in a guest after systems.sh.
 #
 #   stress_run NAME SECONDS     returns when it is over
 #
 #   none     nothing
 #   busy     four busy processes for each processor
 #   fifo1, fifo50   one busy process on each processor, SCHED_FIFO, that priority
-#   leader50 one such process of priority 50 on a processor that the leader has to share, and
-#            the other two nodes need not: a cluster of which one machine is busy
-#   memory   processes write to more memory than there is, over and over, and a disk to swap to
-#   leadermem  the leader's process, if it has one, gets 32 MiB more than it has, and shares that
-#            with one that writes to 64: page-ins on one machine of three
+#   leader50 one such process of priority 50 on the leader's CPU, while the other two
+#            nodes use another CPU: models a cluster with one busy machine
+#   memory   two stress-ng workers keep writing to memory (--vm-bytes is 65% of RAM), with swap
+#   leadermem  the leader's cgroup is limited to its current usage plus 32 MiB, and shared
+#            with a process that writes to 64 MiB: page-ins on one machine of three
 #   io       on each node's disk two processes that write 64 KiB and call fsync(), without end
 #   leaderio four of them on the leader's disk alone
 #   flood    a process for each processor sends datagrams to the leader's port as fast as it can
 #   fork     processes that fork and end, four parents for each processor
 #
-# The processor is given to a SCHED_FIFO process for ever, but for what the kernel keeps for
-# others: /proc/sys/kernel/sched_rt_runtime_us of each sched_rt_period_us, 0.95 s of each
-# second as it comes; then no real-time process of that processor runs for the rest.
+# A SCHED_FIFO process keeps its CPU until real-time throttling sets in: after sched_rt_runtime_us
+# of each sched_rt_period_us, by default 0.95 s of each second. No real-time process runs on that
+# CPU for the rest of the period.
 
-# for_a_while SECONDS CMD...: the first to go when memory is short; ended by one above all.
+# for_a_while SECONDS CMD...: runs CMD in the background, as the OOM killer's first choice. The
+# timeout that kills it has a higher priority than any stress.
 for_a_while() {
 	( echo 1000 >/proc/self/oom_score_adj; exec chrt -f 95 timeout -s KILL "$1" chrt -o 0 "${@:2}" ) >/dev/null 2>&1 &
 	stressors+=($!)
@@ -98,6 +98,6 @@ stress_run() {
 	for pid in ${stressors[@]+"${stressors[@]}"}; do wait "$pid" 2>/dev/null || :; done
 	rm -rf /lab/disk/?/stress
 	swapoff -a
-	# Those of a killed stress-ng whose parent could not tell them.
+	# A killed stress-ng leaves its workers behind.
 	killall -q -KILL stress-ng stress-ng-vm stress-ng-hdd stress-ng-fork 2>/dev/null || :
 }

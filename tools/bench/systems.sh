@@ -1,31 +1,31 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# systems.sh - owns how each system that is measured is started, loaded and ended; source it
-# in a guest after cluster.sh. For each SYSTEM of ko, libraft, etcd and api (raft-etcd):
+# systems.sh - starts, loads and stops each benchmarked system; source it in a guest after
+# cluster.sh. For each SYSTEM of ko, libraft, etcd and api (raft-etcd):
 #
 #   SYSTEM_up DIR HEARTBEAT_MS [ELECTION_MS]   three nodes, their files in DIR/1, DIR/2 and
 #                                 DIR/3, until they have a leader: $leader; elections come
 #                                 after one to two times ELECTION_MS, default 1000
-#   SYSTEM_find_leader            who leads now: $leader
-#   SYSTEM_load OPTIONS...        of raft-bench; prints one line of JSON
+#   SYSTEM_find_leader            sets $leader
+#   SYSTEM_load OPTIONS...        takes raft-bench's options; prints one line of JSON
 #   SYSTEM_term                   the highest term that a node is in
 #   SYSTEM_apart                  the leader runs on processor 0, the others on processor 1;
-#                                 with SYSTEM_find_leader only of those that hold.sh uses
-#   SYSTEM_down                   ends whatever runs of it; the files stay
+#                                 only for the systems that hold.sh uses
+#   SYSTEM_down                   stops all nodes; the files stay
 #
-# and system_name SYSTEM, as people know it. Further arguments of ko_up and api_up are settings of
+# system_name SYSTEM prints the display name. Further arguments of ko_up and api_up are settings of
 # raft.conf(5). etcd is in $BENCH_ETCD. With $REALTIME, the daemons run with raft.ko's priority and
 # with locked memory. With $ENCRYPTED, libraft runs over WireGuard, and etcd's members use TLS.
 
 KO_LOG=${KO_LOG:-256M}
-LOAD_LIMIT=60		# seconds until a load has failed
-LEADER_LIMIT=60		# until a start has
+LOAD_LIMIT=60		# timeout of a load, in seconds
+LEADER_LIMIT=60		# timeout for finding a leader, in seconds
 leader='' pids=()
 
 system_name() { echo "${1/ko/raft.ko}${REALTIME:+, real-time}"; }
 
-# node_group NODE: the control group of what runs of it, if NODE_GROUPS is set; its memory is
-# not limited.
+# node_group NODE: creates the node's cgroup without a memory limit, and prints its path. The
+# daemons run in it if NODE_GROUPS is set.
 node_group() {
 	local top=/sys/fs/cgroup
 	mountpoint -q $top || mount -t cgroup2 cgroup2 $top
@@ -35,7 +35,7 @@ node_group() {
 	echo "$top/node$1"
 }
 
-# in_background NODE CMD...: its id is in $pids; a shell gives it no stdin by itself.
+# in_background NODE CMD...: adds the PID to $pids. Without <&0, stdin would be /dev/null.
 in_background() {
 	local group=''
 	[ -z "${REALTIME:-}" ] || set -- "$1" env "LD_PRELOAD=$RAFT_TOOLS/bench-realtime.so" "${@:2}"
@@ -85,7 +85,7 @@ ko_term() {
 	for i in 1 2 3; do raft_get g $i term; done | sort -n | tail -n 1
 }
 
-# Nobody sees from a kernel thread whose it is: all three nodes share processor 0.
+# A kernel thread's name does not identify its node, so all three nodes share CPU 0.
 ko_apart() {
 	local pid
 	for pid in $(pgrep '^raft[/_]'); do taskset -c -p 0 "$pid" >/dev/null; done
@@ -145,7 +145,7 @@ libraft_ask() { # libraft_ask NODE WORDS...: its answer
 	read -r -t "$LOAD_LIMIT" -u $((20 + $1)) line && echo "$line"
 }
 
-# It may have lost its leader under the load before.
+# The previous load may have caused a leader change.
 libraft_load() { libraft_find_leader && libraft_ask "$leader" "$@" --json; }
 
 libraft_term() {
@@ -178,7 +178,7 @@ etcd_up() {
 	etcd_find_leader && check_realtime
 }
 
-# "address, id, version, size, is it the leader, is it a learner, term, ..."
+# Prints for each member: address, id, version, size, is leader, is learner, term, ...
 etcd_status() {
 	ETCDCTL_API=3 ns 1 "$BENCH_ETCD/etcdctl" --endpoints 10.77.0.1:2379,10.77.0.2:2379,10.77.0.3:2379 \
 		endpoint status 2>/dev/null

@@ -18,7 +18,7 @@
 #define DISKS		3
 #define DISK_BYTES	SZ_1G
 #define QUEUE_DEPTH	32
-#define BURST_NS	(5 * NSEC_PER_MSEC)	/* an idle disk saves up this much of its limits */
+#define BURST_NS	(5 * NSEC_PER_MSEC)	/* burst size of the token buckets */
 
 static unsigned int durable_us, iops, mb_per_s, slow_disk;
 static unsigned long time_address;
