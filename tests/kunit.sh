@@ -20,7 +20,7 @@ cases() { # cases NAME [PARAMETER...]
 	# Cases and their parameters are indented; suites are not.
 	sed -nE "s/^ +((not )?ok) [0-9]+ (- )?(.*)\$/\1 - $name \4/p" /run/ktap
 	grep -E -A2 '# .*(EXPECTATION|ASSERTION)|Expected|==' /run/ktap | head -40 || true
-	# All suites are in it: a log that is full loses its beginning.
+	# Check that no suite is missing, because a full kernel log drops its oldest lines.
 	suites=$(sed -n 's/^1\.\.//p' /run/ktap)
 	if [ "$(grep -cE '^(not )?ok ' /run/ktap)" != "$suites" ]; then
 		tap_fail "$name: the log has not all of its ${suites:-} suites"

@@ -48,7 +48,7 @@ lint() {
 		tap_skip "$name: $((${#todo[@]} - LINT_LIMIT)) older files" "not in the cache yet; make style checks all"
 		mapfile -t -n "$LINT_LIMIT" todo < <(lint_newest_first "${todo[@]}")
 	fi
-	# In batches, so that one bad file does not cost the stamps of all others.
+	# Check in batches, so that one bad file does not keep all others out of the cache.
 	for ((i = 0; i < ${#todo[@]}; i += 10)); do
 		batch=("${todo[@]:i:10}")
 		if report=$("${@:3}" "${batch[@]}" 2>&1) && [ -z "$report" ]; then

@@ -16,7 +16,7 @@ cd "$(dirname "$0")/.." || exit 2
 dir=build/style
 mkdir -p $dir
 
-# files PATTERN...: also those that are not committed yet.
+# files PATTERN...: lists the matching files, including uncommitted ones.
 files() { git ls-files -co --exclude-standard -- "$@" | grep -vxFf <(git ls-files -d); }
 
 kernel_source=/usr/src/linux-source-6.12.tar.xz
@@ -65,10 +65,10 @@ tap_result $? "no byte swap that ignores the machine's byte order"
 tap_result $? "no BUG()"
 ! grep -rnE '\b(TODO|FIXME|XXX|HACK)\b' kmod uapi tools --include='*.[ch]' --include='*.sh'
 tap_result $? "nothing is left for later in the code"
-# The files of a run share one shell: what comes later would get the function.
+# Test files share one shell, so such a function would shadow the tool in later files.
 ! git ls-files '*.sh' | xargs -r grep -nE '^(awk|cat|cmp|cp|cut|dd|diff|find|grep|head|kill|mv|rm|sed|sleep|sort|stat|tail|tr|wc|xargs)\(\)'
 tap_result $? "no function has the name of a tool"
-# Nobody sees the exit code in there, and of a side that is shorter cmp tells on stderr.
+# A substitution hides cmp's exit code, and cmp reports a shorter input only on stderr.
 ! git ls-files 'tests/*.sh' | xargs -r grep -nE '\$\([^()]*\bcmp .*\)'
 tap_result $? "no comparison in a command substitution"
 git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$dir/spdx

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * interrupt.c - a preloaded library that interrupts a program between two of its effects.
+ * interrupt.c - a preloaded library that interrupts a program between two system calls.
  *
  * INTERRUPT=SIGNAL:N sends the signal before the Nth call of the functions below.  A timer cannot
  * do that, because computation takes no simulated time.

@@ -33,14 +33,14 @@ devices_up() {
 	done
 }
 
-# on I COMMAND
+# on I COMMAND: prints COMMAND, and runs it on machine I.
 on() {
 	echo "node$1# $2"
 	PATH=$RAFT_TOOLS:$PATH nsenter --net="/run/netns/n$1" --root="/mnt/drill/m$1" \
 		--wd="/mnt/drill/m$1/run/drill" sh -c "$2" </dev/null || echo "[exit $?]"
 }
 
-# crash I: the node ends without flushing its log.
+# crash I: stops node I without flushing its log.
 crash() { echo crash >"/sys/kernel/debug/raft/$(stat -c %i "/run/netns/n$1")-demo/fault"; }
 
 # kill_daemons I

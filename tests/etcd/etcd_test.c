@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * etcd_test.c - the state machine of raft-etcd without log, clock and clients: what is void,
- * leases and their renewals, compaction and watches, and that all nodes come to the same state.
+ * etcd_test.c - unit tests of raft-etcd's state machine, without a log, clock or clients: discarded
+ * (void) commands, leases, compaction, watches, and determinism across nodes.
  */
 #include <sodium.h>
 #include <string.h>
@@ -201,7 +201,7 @@ static void reload(void)
 	buffer_free(&b);
 }
 
-/* One half of a put of @key. */
+/* Returns one of the two parts of a put of @key that is split over two log entries. */
 static struct command half(const char *key, bool is_last)
 {
 	struct part *part = arena_get(&memory, sizeof(*part));
@@ -502,8 +502,8 @@ static void compaction(void)
 	apply(put("a", "2", 0));
 	apply(put("b", "3", 0));
 	apply(put("a", "4", 0));
-	apply(delete("b"));			/* 5 */
-	apply(delete("a"));			/* 6 */
+	apply(delete("b"));			/* revision 5 */
+	apply(delete("a"));			/* revision 6 */
 	apply(compact(7));
 	ok(o.failure == &future_revision, "what has not happened cannot be compacted");
 	ok(!strcmp(value_at("a", 3), "2") && !strcmp(value_at("b", 4), "3"),
@@ -535,7 +535,7 @@ static void compaction(void)
 	   "then it gets the value and the one before");
 }
 
-/* A revision that is too large for a message comes in pieces to who takes them. */
+/* A revision that is too large for one message is fragmented if the watcher asks for that. */
 static void fragments(void)
 {
 	struct watch_create c = { .key = bytes_of("a"), .range_end = bytes_of("z") };
@@ -597,7 +597,7 @@ static struct command random_command(void)
 	}
 }
 
-/* A node that reads the log, and one that now and then begins with a snapshot. */
+/* A node that replays the log must match one that periodically reloads from a snapshot. */
 static void same_everywhere(void)
 {
 	struct buffer one = {}, two = {};
@@ -639,7 +639,7 @@ static void same_everywhere(void)
 	buffer_free(&two);
 }
 
-/* JSON with ' for ", to be read by people. */
+/* Replaces ' with ", so that the tests' JSON needs no escapes. */
 static char *quoted(const char *text)
 {
 	char *copy = arena_print(&memory, "%s", text), *c;
@@ -687,7 +687,7 @@ static void json(void)
 	ok(n == i, "what is wrong is refused");
 }
 
-/* Lists of numbers come one by one, or in one piece; numbers of the log stay what they are. */
+/* Repeated integers may be packed or unpacked. The encoding in the log must never change. */
 static void proto(void)
 {
 	static const struct bytes ways[] = { { "\x28\x01\x28\x00", 4 }, { "\x2a\x02\x01\x00", 4 } };

@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# patroni.sh solo|um|stock|stuck - PostgreSQL under Debian's Patroni, which uses raft-etcd: patroni.py
-# tells what happens. With solo raft-etcd has its log in memory; else there are three nodes of the
-# module in a machine with that kernel. stuck runs patroni_stuck.py on simulated time. TAP on stdout.
+# patroni.sh solo|um|stock|stuck - tests PostgreSQL under Debian's Patroni on raft-etcd; patroni.py
+# has the scenario. solo keeps the log in memory. um and stock run three nodes of the module on that
+# kernel. stuck runs patroni_stuck.py on simulated time. TAP on stdout.
 #
-# The packages are only unpacked, for they would start servers on this machine.
+# The packages are only unpacked, because installing them would start servers on the host.
 # machine: um -m 2048 -t 3000
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -19,7 +19,7 @@ fetch() {
 	say "fetching Patroni and PostgreSQL"
 	rm -rf "$packages" "$new"
 	mkdir -p "$new/partial"
-	# With what they need and this machine has not.
+	# This also downloads the dependencies that are not installed.
 	apt-get -q -y -o APT::Sandbox::User=root -o "Dir::Cache::archives=$new" install --download-only \
 		--reinstall --no-install-recommends patroni python3-etcd postgresql-15 >&2 ||
 		die "Patroni cannot be fetched"
@@ -29,7 +29,7 @@ fetch() {
 	lab_unlock
 }
 
-# run SCRIPT ARGS: with a copy of the packages, for the cache may be root's alone.
+# run SCRIPT ARGS: runs the test on a copy of the packages, as the cache may be private to root.
 run() {
 	copy=$(mktemp -d)
 	trap 'rm -rf "$copy"' EXIT
@@ -38,7 +38,7 @@ run() {
 	"${IN[@]}" /usr/bin/python3 -B "$top/tests/etcd/$1.py" "$copy" "${@:2}"
 }
 
-# guest SCRIPT LOG_SIZE: three nodes and their group, and a fourth one that looks on.
+# guest SCRIPT LOG_SIZE: starts a group of three nodes, and runs the test from a fourth namespace.
 guest() {
 	local i
 	. tools/lab/guest.sh

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# size.sh KEYS - measures the disk writes, the longest put and a restart of one node with so many
-# keys of 5 KB, on ext4 in User-mode Linux. TAP on stdout.
+# size.sh KEYS - measures the disk writes, the longest put and a restart of one node with KEYS keys
+# of 5 KB, on ext4 in User-mode Linux. TAP on stdout.
 # machine: um --faults -m 1200 -t 1200 --blank 2G
 set -eu
 # shellcheck source=tools/lab/guest.sh

@@ -8,12 +8,12 @@
  *		start NODE [OPTION...]
  *		stop|pause|cut|deaf|full|heal|lead NODE
  *		members N	only nodes 1 to N remain members
- *		jump NODE	it leads a much higher term
+ *		jump NODE	elect NODE in a much higher term
  *		restore NODE	the same in a new history, as after "raftctl restore"
- *		newer NODE	it proposes a command of an unknown format
+ *		newer NODE	propose a command of an unknown format
  *
- * The single daemon gets no easy log.  Every few entries a new term makes the commands in flight
- * void, and the store goes through a snapshot.
+ * To stress the single daemon, every few entries a new term invalidates the commands in flight,
+ * and the store is reloaded from a snapshot.
  *
  * $TEST_OBSERVATION_MS replaces the time for which an import observes its source.
  */
@@ -71,7 +71,7 @@ static void reload_store(void)
 int __wrap_raftko_process(struct raftko *r)
 {
 	static uint64_t term_began, saved;
-	/* Only a term that the daemon knows ends, or a large batch could be void each time. */
+	/* End a term only after the daemon has seen it, or a large batch might never succeed. */
 	bool term_known = etcd.store.term == etcd.log.term;
 	int error = __real_raftko_process(r);
 	/* A command may have more parts than a term has entries. */

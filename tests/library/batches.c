@@ -33,7 +33,7 @@ static struct raftko *start_batch(const char *second)
 	return r;
 }
 
-/* A turn that begins in the future has time for all commands, even on a busy host. */
+/* Move the turn's start into the future, so that it never times out, even on a busy host. */
 static int apply_in_time(void *state, const struct raftko_command *c, FILE *result)
 {
 	((struct sum *)state)->r->now += 5000;
@@ -121,7 +121,7 @@ static void a_slow_command_ends_the_turn(void)
 	CHECK(nodes[2].sum == 14 && is_at(nodes[2].r, 5, 0));
 }
 
-/* The first stream breaks, and the second load fails by itself. */
+/* The first load gets a read error. The second returns an error of its own. */
 static int load_badly(void *state, FILE *in)
 {
 	struct sum *s = state;

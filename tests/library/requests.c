@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * requests.c - unit tests of libraftko: proposals, barriers, sessions, and the twin.
+ * requests.c - unit tests of libraftko: proposals, barriers, sessions, and the determinism check.
  */
 #include "fixture.h"
 

@@ -30,7 +30,7 @@ static size_t read_golden(const char *wanted)
 	return len;
 }
 
-/* Like a proposal of another program. */
+/* Append an entry as if another program had proposed it. */
 static void append(const char *data, size_t len)
 {
 	struct rko_test_entry *entry = rko_test_append(group->group, len);

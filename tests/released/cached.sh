@@ -35,7 +35,8 @@ make_programs() {
 build_programs() {
 	local programs=(raftctl history)
 	[ ! -d tools/etcd ] || programs+=(raft-etcd)
-	# Its own clients misreport a write that arrives in a snapshot. The header stays the old one.
+	# This version's history clients misreport a write that arrives in a snapshot. Build the
+	# next version's clients against the old header.
 	[ "$version" != 24b59c5 ] || unpack 094d15e 'tests/module/history*.[ch]' 'tools/lincheck/*.[ch]'
 	make_programs "${programs[@]}"
 	mv "${programs[@]/#/build/}" ../out
@@ -73,7 +74,7 @@ kbuild() {
 }
 
 # join_sources DIR: prints one translation unit for DIR, so that the kernel's headers are parsed
-# once. Static functions that share a name get that of their file as a suffix.
+# once. Static functions that share a name get their file's name as a suffix.
 join_sources() {
 	local file name files static='^static [^(=]*\b\K(?=[a-z])'
 	mapfile -t files < <(find "$1" -maxdepth 1 -name '*.c' ! -name '*fault.c' ! -name trace.c ! -name invariants.c | sort)

@@ -2,13 +2,12 @@
 /*
  * disk.c - a log that two versions write in turn.
  *
- * Built twice: with the disk format of the released version, and with today's.  Each
- * step continues the log of a file.  What it must find there is known from making all
- * steps before it anew, in memory.
+ * Built twice: with the released disk format and with the current one. Each step checks the log
+ * in FILE and appends to it. The expected contents come from replaying all earlier steps in memory.
  *
  *	disk STEP FILE kept|lost
  *
- * The last word says what becomes of the promise in the hard state when the other version writes.
+ * kept|lost says whether the hard state's promise field survives a write by the other version.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,7 +41,7 @@ static void hard_state(struct disk_env *env, u64 term, u32 vote)
 	img_next_state(env);
 }
 
-/* A boot; a tail that goes, in one of three; a base; entries, so that the ring goes round. */
+/* Boot, truncate in every third step, compact, and append, so that the ring wraps around. */
 static void step(struct disk_env *env, u64 n)
 {
 	if (n)

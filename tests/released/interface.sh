@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 version=${1:?usage: interface.sh VERSION [FUNC...]}
 shift
 tree=$(tests/released/cached.sh "$version" tests)
-# t_badinput expects that flags are refused which have a meaning now. t_ctl_down_transfers expects
+# t_badinput expects errors for flags that have since been defined. t_ctl_down_transfers expects
 # that a restart makes a node forget for how long it promised not to vote. t_slip_empty_snapshot
 # expects that a full log refuses a membership change.
 outdated='t_badinput|t_slip_empty_snapshot' functions=()

@@ -4,7 +4,7 @@
 # today's raftctl and module. A TEST is a script of tests/tools, such as keys, or a module case, such
 # as t_create. distinct.py lists them. TAP on stdout.
 #
-# corrected.sed edits the expectations that were wrong results.
+# corrected.sed updates the tests that expect a bug which has since been fixed.
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=tests/tap.sh
@@ -25,7 +25,7 @@ unpack() {
 	for file in raftctl.8 raftctl.bash-completion; do
 		find "$tree/tools" -name $file -exec cp tools/raftctl/$file {} \;
 	done
-	# No result of a later version has been corrected.
+	# The tests of later versions need no corrections.
 	git merge-base --is-ancestor "$version" 556d589b || return 0
 	find "$tree/tests" -name '*.sh' -exec sed -i -E --file=tests/released/{reworded,corrected}.sed {} +
 }

@@ -3,7 +3,7 @@
  * shim.c - simulated nodes that run the core of a released version.
  *
  * build/raft-sim-VERSION has this file and two cores.  The linker redirects each call from the
- * simulator into a core to this file (--wrap).  A mark after the memory of a core tells its
+ * simulator into a core to this file (--wrap).  A flag byte after each struct raft selects the
  * version.  Structures with the same layout in both versions are passed on, and layout.py checks
  * that.  The others are converted.
  */
@@ -11,7 +11,7 @@
 #include "transport/window.h"
 #include "released.h"
 
-/* The function of this version, by the name that the linker gives it. */
+/* With --wrap, __real_X is the current core's function X. */
 extern __typeof__(raft_size) __real_raft_size;
 extern __typeof__(raft_extent_size) __real_raft_extent_size;
 extern __typeof__(raft_init) __real_raft_init;
@@ -52,7 +52,7 @@ size_t __wrap_raft_size(void)
 	return mark_at() + 1;
 }
 
-/* Both take their memory from the same heap. */
+/* Both cores allocate extents from the same heap. */
 size_t __wrap_raft_extent_size(void)
 {
 	return max(__real_raft_extent_size(), released_extent_size());
@@ -65,8 +65,8 @@ static bool is_released(const struct raft *r)
 
 /**
  * sim_released() - choose the version that a node boots
- * @r: memory of its core, which does not run
- * @released: the released version, not this one
+ * @r: the node's core, which must be stopped
+ * @released: true for the released version, false for the current one
  */
 void sim_released(struct raft *r, bool released)
 {

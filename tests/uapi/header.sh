@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# header.sh - uapi/linux/raft.h stands alone: as C90, C99, C11 and C++, without
-# padding that nobody sees, of the same layout for 32 and 64 bits. TAP on stdout.
+# header.sh - checks that uapi/linux/raft.h compiles alone as C90, C99, C11 and C++, has no implicit
+# padding, and has the same layout on 32 and 64 bits. TAP on stdout.
 set -u
 top=$(cd "$(dirname "$0")/../.." && pwd)
 h=$top/uapi/linux/raft.h
@@ -12,8 +12,8 @@ trap 'rm -rf "$tmp"' EXIT
 # shellcheck source=tests/runner/needs.sh
 . "$top/tests/runner/needs.sh"
 
-# Twice in one file: the guard works. -isystem for the kernel's own headers, which
-# need long long; ours is included by its path and gets every warning.
+# Include the header twice to test its guard, and by its path so that it gets every warning. The
+# kernel's own headers need long long.
 printf '#include "%s"\n#include "%s"\nstruct raft_ioc_status raft_test;\n' "$h" "$h" >"$tmp/t.c"
 cp "$tmp/t.c" "$tmp/t.cc"
 warn=(-Wall -Wextra -Wpedantic -Wno-long-long -Wpadded -Werror -fsyntax-only)
@@ -29,7 +29,7 @@ if needs "compiles alone with clang" clang; then
 fi
 tap_check "layout on 64 bits" "${CC:-cc}" -fsyntax-only -I"$top/uapi" "$top/tests/uapi/layout.c"
 if [ "$(uname -m)" = x86_64 ]; then
-	# The headers of this machine do for both; Debian keeps asm/ where -m32 does not look.
+	# The x86-64 headers also work with -m32, but Debian's asm/ is not on that search path.
 	tap_check "layout on 32 bits, where u64 is aligned to 4" \
 		"${CC:-cc}" -m32 -fsyntax-only -I"$top/uapi" \
 		-idirafter /usr/include/x86_64-linux-gnu "$top/tests/uapi/layout.c"

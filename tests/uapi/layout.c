@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * layout.c - the layout of uapi/linux/raft.h, for ever.  Only compiled: a program
- * that was built with version 1 runs with any later module, on 32 bits too.
+ * layout.c - compile-time checks that the layout of uapi/linux/raft.h never changes. A program
+ * built for ABI version 1 must run with any later module, also on 32 bits.
  */
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * logfile_test.c - the file of a log is made once, and never written over.
+ * logfile_test.c - tests that a log file is created once, and never overwritten.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +17,7 @@
 
 #define MIB	(1ull << 20)
 
-/* What another program does before the next flock(2) of this one. */
+/* Runs before the next flock(2), to simulate a race with another process. */
 static void (*meanwhile)(void);
 static char path[64];
 static struct raft_logfile other_log;

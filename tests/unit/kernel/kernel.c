@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * kernel.c - stand-ins for functions of the kernel that are more than a line.
+ * kernel.c - the mocks of kernel functions that are too long for kernel.h.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@ void kernel_bug(const char *what)
 	exit(1);
 }
 
-/* Not checked by the compiler: a u64 of user space is a long. */
+/* No printf attribute: u64 is a long in user space, so %llu would cause warnings. */
 void kernel_print(const char *fmt, ...)
 {
 	va_list args;
@@ -146,7 +146,7 @@ unsigned int msleep_interruptible(unsigned int ms)
 	return 0;
 }
 
-/* --- what is written from and read to ------------------------------------------- */
+/* --- I/O iterators --------------------------------------------------------- */
 
 void iov_iter_bvec(struct iov_iter *iter, unsigned int direction,
 		   const struct bio_vec *bvec, unsigned long n, size_t count)

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * kernel.h - what the log's files in kmod/ ask of the kernel, for one thread in user space.
+ * kernel.h - single-threaded user-space mocks of the kernel API that the WAL code in kmod/ uses.
  *
- * Each <linux/...> that they include is this file (tests/unit/build.mk).  The work of the
- * log's own thread is done when the test calls kernel_run().  Time passes when somebody
- * sleeps.  A lock that is taken twice ends the test.  Files are on the disks of
- * mem_disk.h.
+ * Each <linux/...> include resolves to this file (tests/unit/build.mk). The WAL thread's work runs
+ * when the test calls kernel_run(). Sleeping advances the clock. Taking a lock twice fails the
+ * test. Files live on the mock disks of mem_disk.h.
  */
 #ifndef _RAFT_TEST_KERNEL_H
 #define _RAFT_TEST_KERNEL_H
@@ -139,7 +138,7 @@ static inline void llist_add(struct llist_node *node, struct llist_head *head)
 	head->first = node;
 }
 
-/* --- memory: a page is where its bytes are ---------------------------------- */
+/* --- memory: a page pointer is the data's address ------------------------ */
 
 typedef unsigned int gfp_t;
 struct page;
@@ -234,7 +233,7 @@ extern u64 kernel_ms;	/* since the test began */
 
 #define kthread_init_delayed_work(w, f)	((w)->work = (struct kthread_work) { .fn = (f) })
 struct kthread_worker *kthread_run_worker(unsigned int flags, const char *name, ...);
-/* The stand-ins have the newest kernel's names, so kmod/compat.h is skipped. */
+/* The mocks have the newest kernel's names, so kmod/compat.h is skipped. */
 #define _RAFT_COMPAT_H
 void kthread_queue_delayed_work(struct kthread_worker *worker,
 				struct kthread_delayed_work *w, u64 delay);
@@ -247,7 +246,7 @@ extern u64 kernel_slept_us;
 void msleep(unsigned int ms);
 unsigned int msleep_interruptible(unsigned int ms);
 
-/* One work that is due is done; false: there is none. */
+/* Runs one work item that is due. Returns false if there is none. */
 bool kernel_run(void);
 
 /* --- files ------------------------------------------------------------------ */
@@ -273,8 +272,8 @@ struct inode {
 	struct super_block *i_sb;
 	struct address_space *i_mapping;
 	u64 i_size;
-	bool in_memory;		/* of tmpfs */
-	bool pageless;		/* of overlayfs */
+	bool in_memory;		/* a tmpfs inode */
+	bool pageless;		/* an overlayfs inode */
 };
 
 struct dentry {

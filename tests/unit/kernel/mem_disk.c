@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mem_disk.c - the file system and the disk below the log in a unit test.
+ * mem_disk.c - a mock file system and disk for the unit tests of the log.
  */
 #include "mem_disk.h"
 
@@ -25,7 +25,7 @@ static void sector_flush(struct mem_disk *d, u64 sector)
 	d->dirty[sector] = false;
 }
 
-/* None, all, any or the first ones of the sectors in flight are there. */
+/* Persist none, all, a random subset or a prefix of the dirty sectors. */
 static void power_fails(struct mem_disk *d)
 {
 	u64 kind = chance(d, 4), end = chance(d, d->size / MEM_SECTOR), i;
@@ -36,7 +36,7 @@ static void power_fails(struct mem_disk *d)
 	d->off = true;
 }
 
-/* Is this the moment? */
+/* Counts down to the power failure. Returns true once the power is off. */
 static bool crash(struct mem_disk *d)
 {
 	if (!d->off && d->crash_in >= 0 && !d->crash_in--)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * mem_disk.h - a disk in memory with one file on it, a page cache above, and faults.
+ * mem_disk.h - an in-memory disk with one file, a page cache and fault injection.
  *
- * What is on the medium and what a reader is given are two things, as with a real one.
- * When the power fails, each sector that was written and is not durable is on the medium
- * or is not.
+ * As with a real disk, the cache may differ from the medium. When the power fails, each dirty
+ * sector is either persisted or lost.
  */
 #ifndef _RAFT_TEST_MEM_DISK_H
 #define _RAFT_TEST_MEM_DISK_H
@@ -14,36 +13,36 @@
 #define MEM_SECTOR	512
 
 /**
- * struct mem_disk - the disk, and what is wrong with it
- * @medium: what outlives a loss of power
- * @cache: what is read through the page cache
- * @dirty: for each sector: it is in the cache only
+ * struct mem_disk - a mock disk and its injected faults
+ * @medium: the data that survives a power failure
+ * @cache: the data in the page cache
+ * @dirty: for each sector, whether it still needs a flush
  * @size: bytes
  * @file: the file, as it is given to the log
- * @inode: has the pages
- * @pages: of @inode
+ * @inode: the inode that holds the page cache
+ * @pages: mapping of @inode
  * @sb: file system of @inode
- * @bdev: of @sb, if that has one
+ * @bdev: block device of @sb, if any
  * @above: inode of an overlay, which has no pages
- * @above_pages: none
- * @above_sb: without a device
+ * @above_pages: empty mapping of @above
+ * @above_sb: file system of @above, without a device
  * @dentry: leads to @inode
- * @random: state of a generator: what is left of a write that was in flight
+ * @random: PRNG state; selects the dirty sectors that survive a power failure
  *
  * @ignores_dsync: writes become durable by a sync only
  * @syncs_writes: each write ends with a sync, whose failure is -ENOMEM
- * @drops_bytes: the next write takes all its bytes, but writes and counts so many less
- * @syncs_fail: so many syncs fail: the pages stay, and count as clean
- * @bad_from: bytes from here on cannot be read,
- * @bad_to: up to here,
- * @bad_until: before this time: kernel_ms
- * @bad_error: how the device says it; the page cache always says -EIO
- * @away: nothing can be read but what is in the page cache: all before @bad_from
- * @crash_in: so many writes and syncs are done, then the power fails; -1: never
+ * @drops_bytes: the next write consumes its whole iterator, but is short by this many bytes
+ * @syncs_fail: number of syncs that will fail; their pages stay cached and are marked clean
+ * @bad_from: start of an unreadable byte range
+ * @bad_to: end of that range
+ * @bad_until: the kernel_ms at which the range becomes readable
+ * @bad_error: error of a direct read of the range; a buffered read gets -EIO
+ * @away: the device is gone, so all direct reads fail
+ * @crash_in: number of writes and syncs until the power fails; -1: never
  * @off: the power has failed
- * @during: called in each write, for what happens meanwhile; or NULL
- * @before_read: the same before each read
- * @writes: how many were begun
+ * @during: optional hook, called during each write
+ * @before_read: optional hook, called before each read
+ * @writes: number of writes started
  * @bytes_read: total length of all reads
  */
 struct mem_disk {
@@ -79,12 +78,12 @@ struct mem_disk {
 	u64 bytes_read;
 };
 
-/* A disk that is all zero, on which writes of @block bytes are not torn apart. */
+/* Creates a zeroed disk that reports a physical block size of @block bytes. */
 void mem_disk_init(struct mem_disk *d, u64 size, u32 block);
 void mem_disk_free(struct mem_disk *d);
-/* The file is one of overlayfs. */
+/* Makes the file look like an overlayfs file. */
 void mem_disk_overlay(struct mem_disk *d);
-/* After a loss of power, or to drop all that is not durable. */
+/* Restores the power, and drops all data that is not durable. */
 void mem_disk_power_on(struct mem_disk *d);
 
 #endif /* _RAFT_TEST_MEM_DISK_H */
