@@ -36,7 +36,7 @@ def current_files():
 
 
 def code(text):
-    return re.sub(r"(?m)^\s*#.*\n", "", text)
+    return re.sub(r"(?m)^\s*#.*\n|(\t+|(?<={) )# .*", "", text)
 
 
 def closure(name, bodies):
