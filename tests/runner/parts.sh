@@ -39,7 +39,7 @@ parts_of() {
 mutants_of() { sed -nE 's/^(\S+) \(tools ([^)]+)\).*/\1 \2/p' "tests/mutants/tools/$1.txt"; }
 
 # Reads names of cases, and prints their files.
-files_of_cases() { grep -lwFf - tests/module/cases/*/*.sh; }
+files_of_cases() { grep -lwF -f /dev/stdin tests/module/cases/*/*.sh; }
 
 # case_files_of STEP [PART]: the files of tests/module/cases that it runs or compares.
 case_files_of() {
