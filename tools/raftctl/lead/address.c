@@ -20,7 +20,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-/* Renewed and announced again after pauses that grow: the first packets may get lost. */
+/* Renew and announce with exponential backoff, because the first packets may be lost. */
 #define PAUSE_MS	200
 #define PAUSE_MS_MAX	10000
 /* A full queue or a lapse of the lease can make a few announcements fail. */
@@ -37,11 +37,11 @@ static bool is_unicast(const struct lead_address *a)
 }
 
 /**
- * lead_address_parse() - an option --address
- * @l: the service, which gets one more
+ * lead_address_parse() - parse the argument of --address
+ * @l: the service to which the address is added
  * @text: ADDRESS/LENGTH%INTERFACE
  *
- * Return: CTL_OK, or CTL_USAGE, which has been said.
+ * Return: CTL_OK, or CTL_USAGE after printing an error.
  */
 int lead_address_parse(struct lead *l, const char *text)
 {
@@ -276,7 +276,7 @@ static int address_ensure(struct lead *l, struct lead_address *a, bool due)
 	int ret = 0;
 
 	lead_netlink_survey(a, &survey);
-	/* After a restart of the network, go behind the machine's own address again. */
+	/* After a network restart, re-add the address so that it is not the preferred source. */
 	if (survey.ahead && survey.has_own && !lead_netlink_delete(a, survey.prefix))
 		survey.prefix = 0;
 	due |= !survey.prefix;

@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #define CGROUPS		"/sys/fs/cgroup"
-#define CGROUP_MAX	2048	/* bytes of the path of the own one */
+#define CGROUP_MAX	2048	/* longest path of a process's cgroup */
 #define HOOKS		"hook"	/* below the control group of the service */
 #define NAP_MS		10
 

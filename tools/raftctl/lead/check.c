@@ -14,7 +14,7 @@
 #define TIMEOUT_S	2
 #define UNKILLABLE_S	6
 
-/* Begin anew.  A command gets time to start; a node without one is unfit until a check passes. */
+/* A command gets a grace period.  Without a command, the node is unfit until a check passes. */
 void lead_check_reset(struct lead *l)
 {
 	struct lead_check *c = &l->check;

@@ -10,7 +10,7 @@
 #define TICK_MS_MAX	250
 
 /**
- * lead_clock() - now
+ * lead_clock() - read the clock that includes time in suspend
  *
  * Return: ns of CLOCK_BOOTTIME.
  */
@@ -23,7 +23,7 @@ uint64_t lead_clock(void)
 }
 
 /**
- * lead_tick() - how long to sleep between two looks
+ * lead_tick() - the interval for polling the group's status
  * @node: this node
  *
  * Return: ms, at most a sixteenth of the time to stop.

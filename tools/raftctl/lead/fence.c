@@ -13,7 +13,7 @@
  * lead_fence_open() - disarm the fence of an earlier keeper, and see whether this one may arm it
  * @l: the service; nothing of it is left on this machine
  *
- * A refusal would otherwise come out only when this node is needed.
+ * Otherwise, the kernel's refusal would show only during a failover.
  *
  * Return: CTL_OK, or the exit code of a failure that has been explained.
  */
@@ -40,7 +40,7 @@ int lead_fence_arm(struct lead *l, uint64_t token)
 
 	if (!l->fence)
 		return CTL_OK;
-	/* First the token: the guard must find it if the keeper dies in the call. */
+	/* Store the token first: the guard needs it if the keeper dies during the ioctl. */
 	l->node.lease->fence = token;
 	ret = raft_ioc_fence_arm(l->node.fd, token, l->node.lease->term, l->node.lease->longest_ms,
 				 l->node.stop_ms);
@@ -50,7 +50,7 @@ int lead_fence_arm(struct lead *l, uint64_t token)
 }
 
 /**
- * lead_fence_disarm() - all that ran under a claim is gone
+ * lead_fence_disarm() - disarm the fence after the service of a claim has stopped
  * @node: this node
  * @token: of that claim, 0 if it had no fence.  The fence of a later claim stays armed
  */

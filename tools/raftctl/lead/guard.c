@@ -17,13 +17,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Failures are no reason to stop: the guard then works as well as any process does. */
+/* Best effort: if a step fails, the guard still works as an ordinary process. */
 static void guard_harden(void)
 {
 	struct sched_param first = { .sched_priority = 1 };
 	int fd;
 
-	/* No terminal reaches it, nor a signal that ends the keeper. */
+	/* Detach from the terminal, and ignore the signals that end the keeper. */
 	setsid();
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGINT, SIG_IGN);

@@ -31,8 +31,8 @@
  * @started_at: when the last check began
  * @polled_at: when the keeper last attended to the check
  * @grace_until: the end of @start_ms
- * @rise: so many passes in a row end @failing
- * @fall: so many failures in a row begin it
+ * @rise: consecutive passes that clear @failing
+ * @fall: consecutive failures that set @failing
  * @failing: the verdict
  * @passed: a check has passed since lead_check_reset()
  * @streak: consecutive results that contradict the verdict
@@ -54,8 +54,8 @@ struct lead_check {
 
 /**
  * struct lead_hooks - --post-up and --pre-down, see hook.c
- * @up: for the shell, or NULL
- * @down: likewise
+ * @up: the shell command of --post-up, or NULL
+ * @down: the shell command of --pre-down, or NULL
  * @timeout_ms: a hook that takes longer has failed
  * @child: the process of the hook that is @running
  * @running: the option whose result has not been taken yet, or NULL
@@ -170,13 +170,13 @@ struct lead_record {
 };
 
 /**
- * struct lead_log - the sum of the lines of all nodes, see log.c
+ * struct lead_log - the state built from all keepers' log entries ("lines"), see log.c
  * @fd: the device, for reading; does not wait
  * @buf: room for the longest record
  * @claim: index of the last claim that counts, 0 if none is known
  * @term: its term; if none is known, the highest term that a forgotten claim can have
  * @node: the node that made it
- * @boot: the boot of its machine
+ * @boot: the boot ID of that node's machine
  * @wait_ms: how long another node must wait after it
  * @gate_ms: the shorter wait if the service is only an address behind a gate, else 0
  * @claim_parts: lead_traits.parts of the keeper that made the claim
@@ -283,10 +283,10 @@ struct lead_run {
  * @command: the service's program and its arguments; NULL if the service is only addresses
  * @end_signal: the signal that asks the command to end
  * @fence: the kernel restarts the machine if the service does not stop in time
- * @boot: this boot of the machine
- * @log: the lines
- * @renew_at: when they are to be renewed, ns of CLOCK_MONOTONIC
- * @renew_pause_ms: the pause before that
+ * @boot: this machine's boot ID
+ * @log: the state read from the Raft log
+ * @renew_at: when to renew the floating addresses, ns of CLOCK_MONOTONIC
+ * @renew_pause_ms: the next interval between renewals
  * @events_fd: a netlink socket that reports changes of links and addresses
  * @tracked: the interfaces of --track-interface, followed by NULL
  * @no_link: an interface that the service needs and that is down, or NULL
@@ -302,7 +302,7 @@ struct lead_run {
  * @record: starts and failures
  * @preempt_ms: for how long links and check must have been good until a standby is fit
  * @contact: whether this node was cut off
- * @history: the input of the rank that is not a present fact
+ * @history: past observations that affect the rank
  * @probe: the search for other holders
  * @reported: the last report that the kernel has accepted
  * @report_at: the earliest time to report a change of the conflict

@@ -32,7 +32,7 @@ static int boot_read(struct lead *l)
 	return CTL_FAILED;
 }
 
-/* End all that an earlier keeper of this node has left.  Return: an exit code. */
+/* Remove an earlier keeper's processes, addresses and fence.  Returns an exit code. */
 static int node_clean(struct lead *l, const char *group)
 {
 	int code = ctl_attach(group, O_RDWR, &l->node.fd);
@@ -83,7 +83,7 @@ static int keeper_begin(struct lead *l, const char *group)
 	return lead_link_open(l) ?: lead_process_guard(l) ?: lead_fit_open(l);
 }
 
-/* As the signal would have ended it: whoever sent it knows that. */
+/* Re-raise the exit signal, so that the parent sees it in the wait status. */
 static int signal_die(int code)
 {
 	if (code != LEAD_KILLED + lead_exit_signal)

@@ -59,7 +59,7 @@ bool lead_has_lease(struct ctl_snapshot *snap)
 }
 
 /**
- * lead_look() - ask the kernel how things stand
+ * lead_look() - refresh the group's status and the lease
  * @node: this node; @node->lease is extended if the kernel has renewed the lease
  *
  * Return: whether this node leads and has a lease.
@@ -70,14 +70,14 @@ bool lead_look(struct lead_node *node)
 	struct raft_ioc_status *st = &node->snap.st;
 
 	if (raft_ioc_status(node->fd, st, node->snap.peers)) {
-		/* Out of memory.  Without an answer there is no lead. */
+		/* Out of memory.  Without a status, assume that leadership is lost. */
 		st->role = RAFT_ROLE_FOLLOWER;
 		st->leader = 0;
 		poll(NULL, 0, NAP_MS);
 	}
 	if (!lead_has_lease(&node->snap))
 		return false;
-	/* Others were told how long a lease is when this node claimed the service. */
+	/* Cap the lease at the duration that this node's claim allowed for. */
 	until = now + (st->lease_left_ns < most ? st->lease_left_ns : most);
 	if (st->term == node->lease->term && until > node->lease->until)
 		node->lease->until = until;
@@ -92,7 +92,7 @@ void lead_enforce(struct lead_node *node)
 {
 	/* Read first: the keeper may make a new claim while the guard is here. */
 	uint64_t fence = node->lease->fence;
-	/* The end of the last lease whose processes are known to be gone. */
+	/* Expiry of the last lease whose processes have all exited. */
 	static uint64_t cleared;
 	uint64_t until = node->lease->until;
 	bool adding, gone;

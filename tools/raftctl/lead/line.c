@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <stdarg.h>
 
-/* Long enough for an election, and no longer: the caller has to look around. */
+/* The proposal timeout covers an election but no more, because the caller must resume polling. */
 uint32_t lead_line_timeout_ms(const struct lead_node *node)
 {
 	return 2 * node->snap.st.election_timeout_ms + 1000;

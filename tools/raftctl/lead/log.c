@@ -35,7 +35,7 @@
 
 #define RECORD_MAX	(sizeof(struct raft_record) + RAFT_COMMAND_MAX + 64)
 
-/* For slow processes and clocks of the old node: added to the time that it has to stop. */
+/* Added to the old holder's stop timeout, to allow for slow processes and clocks. */
 #define MARGIN_MS	1000
 
 /*
@@ -194,7 +194,7 @@ static void extend_report(const struct lead *l)
 	lead_fit_report(l, lead_line_timeout_ms(&l->node));
 }
 
-/* Take the @result of proposing a line that is to be released one day.  Returns its index, or 0. */
+/* Remember a proposed line for its later release.  Returns its index, or 0 on failure. */
 static uint64_t line_note(struct lead *l, int64_t result)
 {
 	l->log.refused = result == -ENOSPC;
@@ -217,10 +217,10 @@ static const char *own_words(const struct lead *l, const char *more)
 }
 
 /**
- * lead_log_here() - say that a keeper runs at the leader, and read all that was said before
+ * lead_log_here() - announce the leader's keeper in the log, and read all earlier lines
  * @l: the service; this node leads
  *
- * The line is committed in the own term.  So all claims that count are before it, but for own ones.
+ * The line commits in this leader's term, so all valid claims of other nodes precede it.
  *
  * Return: index of the line, 0 if this node does not lead any more.
  */
@@ -382,7 +382,7 @@ enum lead_holder lead_log_holder(const struct lead *l)
 
 /**
  * lead_log_wait() - how long must this node wait until it may claim the service?
- * @l: the service; this node leads and has said so
+ * @l: the service; this node leads and has committed its "here" line
  *
  * The service of a node that is gone runs on for a while.  There is nothing to wait for if that
  * node has said that it stopped, or if it was this machine: its keeper has ended the service.

@@ -31,7 +31,7 @@
  * @until: no other node leads before then, as far as is known
  * @line: index of the last line of this node in the log that is to be released once nothing
  *	runs here, 0 if there is none
- * @longest_ms: the longest lease that counts: others wait as if each were so long
+ * @longest_ms: cap on the lease duration; other nodes base their failover wait on it
  * @lost: the lease ended before the command, which was killed or not even started
  * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
  *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
@@ -74,10 +74,10 @@ struct lead_link {
 };
 
 /**
- * struct lead_address - an address that moves along
+ * struct lead_address - a floating IP address
  * @family: AF_INET or AF_INET6
  * @addr: in network byte order
- * @prefix: bits of its network
+ * @prefix: the prefix length
  * @interface: where it is added
  * @text: the option's argument, for messages
  * @ifindex: the interface for which the gate was installed

@@ -12,12 +12,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Which signals the keeper takes.  The command gets them, too. */
+/* The signals that the keeper handles.  All but SIGCHLD are forwarded to the command. */
 static const int taken[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCHLD };
 
 /* The signal that ends the keeper, 0: none yet. */
 volatile sig_atomic_t lead_exit_signal;
-/* Those that the command is still to get, a bit each. */
+/* Bitmask of the signals that have yet to be forwarded to the command. */
 static int passed;
 
 static void signal_take(int sig, siginfo_t *info, void *context)
@@ -25,7 +25,7 @@ static void signal_take(int sig, siginfo_t *info, void *context)
 	(void)context;
 	if (sig == SIGCHLD)
 		return;
-	/* A terminal tells the command by itself, whose end is then the end. */
+	/* The command gets terminal signals directly, so do not forward them. */
 	if (info->si_code != SI_KERNEL)
 		__atomic_fetch_or(&passed, 1 << sig, __ATOMIC_RELAXED);
 	if (sig == SIGTERM || sig == SIGINT || info->si_code == SI_KERNEL)
@@ -35,7 +35,7 @@ static void signal_take(int sig, siginfo_t *info, void *context)
 /* A signal that nohup(1) has the keeper ignore stays ignored. */
 static void signals_take(void)
 {
-	/* No restart: a call that waits is to end. */
+	/* No SA_RESTART: a signal must interrupt blocking calls. */
 	struct sigaction act = { .sa_sigaction = signal_take, .sa_flags = SA_SIGINFO }, old;
 	size_t i;
 
@@ -45,7 +45,7 @@ static void signals_take(void)
 			sigaction(taken[i], &act, NULL);
 }
 
-/* For the command. */
+/* In a child: restore the default signal handlers. */
 static void signals_leave(void)
 {
 	struct sigaction old;
@@ -91,7 +91,7 @@ pid_t lead_process_fork(struct lead *l, const char *name)
 	if (pid)
 		return pid;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	/* The guard of a dead keeper has looked for processes already. */
+	/* If the keeper has died, the guard's cleanup may have missed this process. */
 	if (getppid() != keeper)
 		_exit(CTL_FAILED);
 	ret = lead_cgroup_join(&l->node, 0);

@@ -64,7 +64,7 @@ static uint64_t longest_restart_ms(const struct lead_facts *f)
 		   LONGEST_RESTART_MS);
 }
 
-/* All nodes restart by turns, so a doubling wait would not spare the last starts for long. */
+/* Nodes restart in turn, so exponential backoff alone would soon use up the last log space. */
 static uint64_t shortest_restart_ms(const struct lead_history *h, const struct lead_facts *f)
 {
 	uint64_t ms = repeat_delay_ms(h, f);
@@ -254,7 +254,7 @@ static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 	return MIN(ms, h->tried && h->pause_ms && interrupted ? DAY_MS : LONGEST_PAUSE_MS);
 }
 
-/* After a fault both delays double, unless they have long been over.  A failed start is no rest. */
+/* A fault doubles both delays, unless they expired long before the last start or fault. */
 void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 			  enum lead_ending ending)
 {

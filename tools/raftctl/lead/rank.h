@@ -117,7 +117,7 @@ struct lead_facts {
  * @unproven_ms: the wait for another try of an address whose hook has not been seen to work
  * @claim: the last claim that was seen in force
  * @starts_elsewhere: the starts on other nodes since the service last stopped here
- * @others_tried: those are as many as there are other keepers
+ * @others_tried: @starts_elsewhere has reached the number of other keepers
  * @run_ms: the length of the last unbroken run under @claim
  * @interrupted_ms: @run_ms of the last other holder; 0 if its service ended through a fault
  * @start_ms: for how long the last start here was pending; 0 if it has succeeded

@@ -26,7 +26,7 @@ static bool lease_holds(struct lead *l)
 static void command_exec(struct lead *l)
 {
 	lead_process_set_token(l);
-	/* The last moment: this process may have stood still since the claim. */
+	/* Recheck the lease just before exec: this process may have stalled since the claim. */
 	if (!lease_holds(l) || l->node.lease->lost) {
 		l->node.lease->lost = true;
 		_exit(CTL_FAILED);
@@ -243,7 +243,7 @@ void lead_service_start(struct lead *l, uint64_t token)
 	if (l->command)
 		lead_check_reset(l);
 	l->node.lease->lost = false;
-	/* The guard looks at both as soon as there is a term. */
+	/* Set the term last: the guard acts on @lost and @until once the term is nonzero. */
 	l->node.lease->until = lead_clock();
 	l->node.lease->term = l->node.snap.st.term;
 	if (!lead_exit_signal && lease_holds(l)) {

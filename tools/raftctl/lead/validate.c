@@ -101,7 +101,7 @@ int lead_validate_paths(const struct lead *l)
 	       shell_command_check("--check", l->check.command);
 }
 
-/* Without a key a stranger could depose the leader at the worst moment. */
+/* Without a key, a forged datagram could depose the leader and trigger the fence. */
 static bool has_key(const struct raft_ioc_status *st)
 {
 	uint32_t i;
