@@ -158,7 +158,7 @@ static int help_run(int argc, char **argv)
 	return ctl_help(c);
 }
 
-/* The words of "propose" may be anybody's: it looks for itself. */
+/* The arguments of "propose" are arbitrary data, so it checks for --help itself. */
 static bool wants_help(int argc, char **argv)
 {
 	int i;
@@ -193,7 +193,7 @@ int main(int argc, char **argv)
 	const struct ctl_command *c;
 
 	raft_stdio_open();
-	/* A line at a time, or those of several programs would mix. */
+	/* Line buffering keeps the messages of concurrent programs from interleaving. */
 	setvbuf(stderr, NULL, _IOLBF, BUFSIZ);
 	if (argc < 2)
 		return ctl_flush(isatty(STDOUT_FILENO) ? ctl_status_command.run(1, status) :

@@ -23,9 +23,9 @@ enum {
 	CTL_OK = 0,
 	CTL_FAILED = 1,		/* for certain: nothing was done or proposed */
 	CTL_USAGE = 2,		/* command line or configuration file */
-	CTL_UNKNOWN = 3,	/* it may be done, or be done yet */
+	CTL_UNKNOWN = 3,	/* the request may have taken effect, or still may */
 	CTL_NO_GROUP = 4,	/* no such group, or no module */
-	CTL_TIMEOUT = 5,	/* what was waited for did not happen in time */
+	CTL_TIMEOUT = 5,	/* the awaited condition was not met in time */
 };
 
 #define CTL_NO_INTERFACE \
@@ -34,7 +34,7 @@ enum {
 /**
  * struct ctl_command - a subcommand
  * @name: the word; NULL if the entry is only a heading, which is in @help
- * @run: does it; argv[0] is @name
+ * @run: the handler; argv[0] is @name
  * @args: synopsis of the arguments
  * @help: one line
  * @options: a line per option, or NULL
@@ -209,7 +209,7 @@ void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
  * @match: what the member had on its disk then
  * @since: when that was
  * @lacked: when the member was last seen to lack @index; @since if it never did
- * @took: how long the mark before this one was lacked
+ * @took: how long the member lagged behind the previous mark
  */
 struct ctl_mark {
 	uint32_t id;
@@ -221,7 +221,7 @@ struct ctl_mark {
 };
 
 /**
- * struct ctl_watch - a group that is looked at again and again
+ * struct ctl_watch - the state kept while polling a group
  * @snap: the last look
  * @marks: of @snap.peers, in their order
  * @n_marks: how many there are; 0 unless this node leads
@@ -294,7 +294,7 @@ void progress_finish(void);
 /**
  * struct raft_keyring - the keys of a group, the one to send with first
  * @n: how many, at least one once it is read
- * @key: they, as the kernel takes them
+ * @key: the keys, in the kernel's format
  * @id: their ids, 0: none
  */
 struct raft_keyring {

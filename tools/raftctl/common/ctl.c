@@ -165,7 +165,7 @@ int ctl_attach(const char *group, int flags, int *fd)
 		return CTL_OK;
 	close(*fd);
 	*fd = -1;
-	/* Without a name the sentence is another one. */
+	/* RAFT_OP_STATUS selects the message for an unnamed group. */
 	return ctl_fail(group ? RAFT_OP_ATTACH : RAFT_OP_STATUS, ret, group,
 			NULL);
 }
@@ -236,12 +236,12 @@ const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
 }
 
 /**
- * ctl_group_arg() - the rest of the command line is a group or nothing
+ * ctl_group_arg() - parse the optional group name that follows the options
  * @argc: as main's, @optind at the rest
  * @argv: as main's
  * @group: its name; left alone if there is nothing
  *
- * Return: CTL_OK, or CTL_USAGE if there is more, which has been said.
+ * Return: CTL_OK, or CTL_USAGE after reporting extra arguments.
  */
 int ctl_group_arg(int argc, char **argv, const char **group)
 {
@@ -263,7 +263,7 @@ int ctl_group_arg(int argc, char **argv, const char **group)
  * @text: its value
  * @ms: whole milliseconds, at least 1 (out)
  *
- * Return: CTL_OK, or CTL_USAGE, which has been said.
+ * Return: CTL_OK, or CTL_USAGE after printing an error.
  */
 int ctl_ms_parse(const char *option, const char *text, uint32_t *ms)
 {
@@ -285,7 +285,7 @@ int ctl_ms_parse(const char *option, const char *text, uint32_t *ms)
  * @max: most
  * @value: the number (out)
  *
- * Return: CTL_OK, or CTL_USAGE, which has been said.
+ * Return: CTL_OK, or CTL_USAGE after printing an error.
  */
 int ctl_u64_parse(const char *option, const char *text, uint64_t min,
 		  uint64_t max, uint64_t *value)
@@ -298,10 +298,10 @@ int ctl_u64_parse(const char *option, const char *text, uint64_t min,
 }
 
 /**
- * ctl_wait() - raft_ioc_wait() that goes on after a signal that only stopped us
+ * ctl_wait() - raft_ioc_wait() that retries after EINTR
  * @fd: the device, attached
  * @what: RAFT_WAIT_*
- * @value: what for
+ * @value: the argument of the condition @what
  * @timeout_ms: ms, RAFT_WAIT_FOREVER for no end
  * @result: leader and event counter (out)
  *
@@ -325,15 +325,15 @@ int ctl_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 	}
 }
 
-/* Something was changed, which no failure undoes. */
+/* The command has taken effect, even if a later step fails. */
 static bool changed;
-/* Why stdout did not take something, the first time. */
+/* The errno of the first failed write to stdout. */
 static int out_error;
 
 /**
- * ctl_changed() - what was asked is done; only the answer is still to be written
+ * ctl_changed() - record that the command has taken effect
  *
- * Whoever cannot be told so must not take it for certain that it failed.
+ * A later output error then gives CTL_UNKNOWN, because CTL_FAILED means that nothing changed.
  */
 void ctl_changed(void)
 {
@@ -355,7 +355,7 @@ bool ctl_written(void)
 }
 
 /**
- * ctl_flush() - the last thing a program does
+ * ctl_flush() - flush stdout before exiting
  * @code: exit code so far
  *
  * Return: @code; if that is CTL_OK and stdout did not take everything, CTL_FAILED or,

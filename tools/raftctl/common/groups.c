@@ -24,7 +24,7 @@ static int visible(const struct dirent *d)
 	return raft_name_valid(d->d_name);
 }
 
-/* The only group here, by the kernel's own view: 0 and its name. */
+/* Ask the kernel for the name of the only running group.  Returns 0 on success. */
 static int only_group(char name[RAFT_NAME_LEN])
 {
 	struct raft_ioc_status st;
@@ -96,7 +96,7 @@ static int groups_scan(struct dirent ***list)
 
 /**
  * ctl_each_group() - do something for each group of this network namespace
- * @fn: does it; returns an exit code
+ * @fn: the callback; returns an exit code
  * @arg: for @fn
  *
  * With several groups sysfs lists them; one that is of another namespace, or

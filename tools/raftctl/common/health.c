@@ -96,7 +96,7 @@ static void self_health(const struct ctl_watch *w, struct ctl_health *h)
 		*h = all[0];
 }
 
-/* What a leader can tell of a member that it hears. */
+/* On the leader: diagnose the replication lag of a reachable member. */
 static void lag_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 {
 	const struct raft_ioc_peer *p = &w->snap.peers[i];
@@ -111,7 +111,7 @@ static void lag_health(const struct ctl_watch *w, unsigned int i, struct ctl_hea
 	if (late <= slow_ns(&w->snap.st) || p->heard_ns > slow_ns(&w->snap.st))
 		return;
 	raft_duration_format(late, time, sizeof(time));
-	/* It got them, or it takes no more before the first ones are written. */
+	/* The entries were sent, or are held back until the member writes those in flight. */
 	sent = p->flags & RAFT_PEER_REPLICATE &&
 	       (p->next > m->index || (p->inflight && p->match == m->match));
 	if (sent)
@@ -216,7 +216,7 @@ static void bad_link(const struct raft_ioc_peer *p, struct ctl_health *h)
 }
 
 /**
- * ctl_health() - how a member is
+ * ctl_health() - diagnose one member
  * @w: the group
  * @i: which of @w->snap.peers
  * @h: a word in capital letters and a sentence if something is wrong, else "ok" and an

@@ -35,7 +35,7 @@ static bool spawn_ok(const char *program, const char *arg)
 	return WIFEXITED(status) && !WEXITSTATUS(status);
 }
 
-/* cron(8) has a path without it. */
+/* The PATH of cron(8) lacks the sbin directories. */
 static void sbin_find(void)
 {
 	const char *path = getenv("PATH");
@@ -47,7 +47,7 @@ static void sbin_find(void)
 	free(more);
 }
 
-/* Where a module names those that it needs: "a,b". */
+/* Read a module's comma-separated list of dependencies. */
 static void needs_read(int fd, char *names, size_t size)
 {
 	static const char field[] = "\0depends=";
@@ -68,7 +68,7 @@ static void needs_read(int fd, char *names, size_t size)
 	munmap((void *)file, st.st_size);
 }
 
-/* insmod loads the file alone. */
+/* insmod does not load dependencies, so load them first. */
 static void needs_load(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -150,7 +150,7 @@ static int log_open(const struct raft_conf *conf, const char *path,
 	return CTL_OK;
 }
 
-/* The group is there: is it this one, and may it be? */
+/* A group of this name already runs.  Check that it matches @conf and that @opt allows this. */
 static int running(int fd, const struct raft_conf *conf, const char *log,
 		   const struct ctl_up_options *opt)
 {
@@ -170,14 +170,14 @@ static int running(int fd, const struct raft_conf *conf, const char *log,
 	return CTL_OK;
 }
 
-/* What was opened, and whether it was made just now. */
+/* The open snapshot files, and whether this run created them. */
 struct snapshot_files {
 	char path[2][PATH_MAX];
 	int fd[2];
 	bool made[2];
 };
 
-/* Those that were made for nothing are removed. */
+/* With @for_nothing, also delete the files that this run created. */
 static void snapshots_close(struct snapshot_files *f, bool for_nothing)
 {
 	int i;
@@ -209,7 +209,7 @@ static int snapshot_open(struct snapshot_files *f, int i)
 	return CTL_FAILED;
 }
 
-/* A device has no place beside it: there must be a path. */
+/* A log on a block device needs an explicit path for its snapshot files. */
 static int snapshots_open(const struct raft_conf *conf, const char *log,
 			  int log_fd, struct snapshot_files *f,
 			  struct raft_ioc_start *start)
@@ -230,7 +230,7 @@ static int snapshots_open(const struct raft_conf *conf, const char *log,
 		ret = snapshot_open(f, i);
 		start->snapshot_fd[i] = f->fd[i];
 	}
-	/* The log is cut behind what is in them: they must be there after a crash. */
+	/* Compaction relies on these files, so their directory entries must be durable. */
 	if (!ret && (f->made[0] || f->made[1]) &&
 	    raft_logfile_dir_sync(f->path[0])) {
 		ctl_warn("%s: %s", f->path[0], strerror(errno));
@@ -240,7 +240,7 @@ static int snapshots_open(const struct raft_conf *conf, const char *log,
 	return ret;
 }
 
-/* What is known here and not to ctl_fail(): a new log belongs to nobody else. */
+/* Explain a failed start with context that ctl_fail() lacks, such as whether the log is new. */
 static int start_fail(int error, const struct raft_conf *conf, const char *path,
 		      const struct raft_logfile *log,
 		      const struct snapshot_files *f, uint16_t port)
@@ -273,7 +273,7 @@ static void made_print(const struct raft_conf *conf, const char *path,
 	ctl_warn("%s: made a new log of %s in %s", conf->name, size, path);
 }
 
-/* A group that is gone again at once has run all the same. */
+/* Record the start even if the group has already stopped again. */
 static void start_note(int fd, const struct raft_conf *conf, const char *log)
 {
 	struct raft_ioc_status st;
@@ -309,7 +309,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
-	/* The kernel checks it as well, but only with a log at hand. */
+	/* The kernel also detects a running group, but only once a log has been opened. */
 	if (!raft_ioc_attach(fd, conf->name)) {
 		ret = running(fd, conf, path, opt);
 		goto close_device;
@@ -336,7 +336,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	ret = snapshots_open(conf, path, log.fd, &snapshots, &start);
 	if (!ret) {
 		ret = raft_ioc_start(fd, &start);
-		/* Then another group may have the files for snapshots by now. */
+		/* After these errors, another group may be using the snapshot files. */
 		others = ret == -EBUSY || ret == -EEXIST;
 		if (ret)
 			ret = start_fail(ret, conf, path, &log, &snapshots,
@@ -344,7 +344,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	}
 	snapshots_close(&snapshots, ret && !others);
 	if (ret) {
-		/* It never ran, so it promised nothing that would be lost. */
+		/* The node never ran, so its new log holds no votes or entries. */
 		if (log.made && log.blank)
 			unlink(path);
 	} else if (log.made) {
@@ -418,7 +418,7 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	return ret;
 }
 
-/* One that fails keeps no other from being started. */
+/* Start all configured groups, even if some of them fail. */
 static int all_up(uint32_t node, struct ctl_up_options *opt)
 {
 	int i, n, ret, code = CTL_OK;

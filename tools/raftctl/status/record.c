@@ -23,9 +23,9 @@
 #include "page.h"
 
 #define TRACING		"/sys/kernel/tracing"
-#define BATCHES		64	/* on their way to a disk */
+#define BATCHES		64	/* log writes in flight */
 #define TERMS		256	/* newest entries of which the term is kept */
-#define SHOWN		24	/* of them those that the page shows */
+#define SHOWN		24	/* newest entries shown on the page */
 #define LOOK_NS		(100 * RAFT_NS_PER_MS)
 
 typedef unsigned long long ull;
@@ -45,7 +45,7 @@ struct node {
 	} batches[BATCHES];
 	uint64_t terms[TERMS];	/* by index; 0: not known */
 	const char *health;	/* the word that was last recorded, or NULL */
-	bool told;		/* its state, by itself */
+	bool told;		/* the node has reported its own state */
 };
 
 struct recording {
@@ -68,7 +68,7 @@ static void end_note(int sig)
 	ended = 1;
 }
 
-/* One that is ignored, as by nohup(1), stays so. */
+/* An ignored signal stays ignored, as nohup(1) expects. */
 static void signal_take(int sig)
 {
 	struct sigaction old, note = { .sa_handler = end_note };
@@ -123,7 +123,7 @@ static void put_line(struct recording *r, uint64_t us, const char *fmt, ...)
 
 	if (!r->begin)
 		r->begin = us;
-	/* What came between the switch and the first line counts as that. */
+	/* Events from before the first line get time 0. */
 	us = us > r->begin ? us - r->begin : 0;
 	at = snprintf(line, sizeof(line), "%llu.%03llu000 ", (ull)us / 1000, (ull)us % 1000);
 	va_start(ap, fmt);
@@ -283,7 +283,7 @@ static void event_take(struct recording *r, const char *line)
 	us += *time == '.' ? strtoull(time + 1, NULL, 10) : 0;
 	event += 2;
 	word(event, " group=", group, sizeof(group));
-	/* Others tell of other groups, or of none. */
+	/* Skip events that do not belong to this group. */
 	if (strcmp(group, r->group))
 		return;
 	n = node_get(r, number(event, " node="));
@@ -353,7 +353,7 @@ static void health_look(struct recording *r)
 	}
 }
 
-/* Until the time is over, or a signal. */
+/* Read trace events until the deadline or a signal. */
 static int events_read(struct recording *r, int fd, uint64_t until)
 {
 	static char buf[1 << 16];
@@ -366,7 +366,7 @@ static int events_read(struct recording *r, int fd, uint64_t until)
 	while (!ended && raft_clock_ns() < until) {
 		if (raft_clock_ns() - looked >= LOOK_NS) {
 			health_look(r);
-			/* Whoever kills this program finds all but the last moment. */
+			/* Flush, so that a kill loses only the latest events. */
 			fflush(r->page);
 			looked = raft_clock_ns();
 		}
@@ -407,7 +407,7 @@ static int file_put(const char *dir, const char *name, const char *text)
 	return ret;
 }
 
-/* What the nodes are as it begins: their events only tell what changes. */
+/* Record the initial state of the nodes, because events report only changes. */
 static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;

@@ -49,7 +49,7 @@ static void log_print(FILE *out, const struct raft_ioc_status *st)
 	fprintf(out, "%s of %s free\n", room, size);
 }
 
-/* Said when some have left it. */
+/* Printed only if entries have been evicted from memory. */
 static void memory_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char used[32], max[32];
@@ -140,7 +140,7 @@ static void filling_print(FILE *out, const char *group)
 		"           (RetainEntries only if no node runs a state machine)\n", path);
 }
 
-/* A log that is full takes nothing more, and one that nobody cuts will be full one day. */
+/* Warn if the log is full, or will fill up because nothing compacts it. */
 static void room_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
@@ -168,7 +168,7 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 		filling_print(out, st->name);
 }
 
-/* Who belongs to it, and what is under way. */
+/* Print the membership, and any change in progress. */
 static void members_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
@@ -285,7 +285,7 @@ static void counters_print(FILE *out, const struct raft_ioc_status *st)
 	raft_duration_format(st->disk_max_ns, slowest, sizeof(slowest));
 	fprintf(out, "  disk     %llu writes, %s; the last took %s, the slowest %s\n",
 		(unsigned long long)st->disk_writes, written, last, slowest);
-	/* From there on a leader steps down. */
+	/* A leader steps down once a write takes longer than the election timeout. */
 	if (st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
 		raft_duration_format(st->disk_busy_ns, last, sizeof(last));
 		fprintf(out, "  STUCK    the disk: a write has not completed after %s\n", last);
@@ -306,7 +306,7 @@ static void counters_print(FILE *out, const struct raft_ioc_status *st)
 		fprintf(out, "  pending  %u proposals of this node\n", st->pending);
 }
 
-/* Whoever has no key can do all that a member can, as long as none is accepted. */
+/* While the key "none" is accepted, anyone can act as a member. */
 static bool keys_plain(const struct raft_ioc_status *st)
 {
 	uint32_t i;
@@ -317,7 +317,7 @@ static bool keys_plain(const struct raft_ioc_status *st)
 	return !st->n_keys;
 }
 
-/* What is said of refused datagrams their senders may have made up. */
+/* Details of rejected datagrams are unauthenticated, and may be forged. */
 static void keys_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char words[RAFT_KEYS_WORDS], word[RAFT_KEY_WORD];
@@ -354,7 +354,7 @@ static void cipher_print(FILE *out, const struct ctl_snapshot *snap, uint32_t ci
 		putc('\n', out);
 }
 
-/* A group without any has no column for them. */
+/* The key column is omitted for a group without keys. */
 static bool has_keys(const struct raft_ioc_status *st)
 {
 	return st->n_keys > 1 || (st->n_keys && st->keys[0]);
@@ -446,7 +446,7 @@ static void peer_print(FILE *out, const struct ctl_snapshot *snap, const struct 
 		p->inflight, self ? st->priority : p->priority);
 }
 
-/* Safe, but elections are held by the shortest, and leases are as short. */
+/* Unequal election timeouts are safe, but the shortest one governs elections and leases. */
 static void timeouts_warn(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;

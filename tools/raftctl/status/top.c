@@ -29,7 +29,7 @@ struct group {
 	int fd;			/* -1: it does not run */
 	struct ctl_watch watch;
 	uint64_t commit;
-	uint64_t drawn;		/* when */
+	uint64_t drawn;		/* time of the last redraw */
 	double rate;		/* commits a second, below 0: unknown */
 };
 
@@ -39,7 +39,7 @@ struct top {
 	uint64_t interval;
 	bool live;		/* redraws itself */
 	bool keys;		/* stdin is a terminal */
-	struct termios termios;	/* as it was */
+	struct termios termios;	/* restored on exit */
 	unsigned int cols;
 	unsigned int rows;
 	unsigned int row;	/* lines so far */
@@ -179,7 +179,7 @@ static void group_put(struct top *t, struct group *g, uint64_t now)
 			 "  not a member yet: raftctl join here, or member add at a member");
 }
 
-/* One that has stopped may come back: it is tried again each time. */
+/* A stopped group may restart, so try to attach at every poll. */
 static void group_look(struct group *g, uint64_t now)
 {
 	struct ctl_snapshot snap;
@@ -248,7 +248,7 @@ static void screen_take(struct top *t)
 		raw.c_lflag &= ~(ICANON | ECHO | ISIG);
 		tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
 	}
-	/* Another screen, so that the old text comes back; no cursor. */
+	/* Switch to the alternate screen, and hide the cursor. */
 	fputs("\033[?1049h\033[?25l", stdout);
 }
 
@@ -260,7 +260,7 @@ static void screen_give_back(struct top *t)
 		tcsetattr(STDIN_FILENO, TCSADRAIN, &t->termios);
 }
 
-/* Returns false if it is to end. */
+/* Handle a key press.  Returns false to quit. */
 static bool key_take(struct top *t)
 {
 	char key;
@@ -275,7 +275,7 @@ static bool key_take(struct top *t)
 	return key != 'q' && key != 'Q' && key != CTRL('C');
 }
 
-/* Until the next look, or a key or another size of the window, which ask for a new page. */
+/* Wait for the next poll.  A key press or a window resize requests a redraw at once. */
 static bool look_wait(struct top *t, const sigset_t *mask, bool *now)
 {
 	struct timespec wait = { .tv_nsec = LOOK_NS };
@@ -317,7 +317,7 @@ static void live_show(struct top *t)
 	}
 }
 
-/* Lags and rates show after a while only. */
+/* Poll for a while before printing, because lag and rates need several samples. */
 static void once_show(struct top *t)
 {
 	unsigned int i;
