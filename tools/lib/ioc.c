@@ -118,7 +118,7 @@ int raft_ioc_stop(int fd, const char *name)
 }
 
 /**
- * raft_ioc_attach() - let this file descriptor speak to a group
+ * raft_ioc_attach() - attach a file descriptor to a group
  * @fd: the device
  * @name: of the group, NULL for the only one
  *
@@ -155,11 +155,11 @@ int raft_ioc_propose(int fd, const void *data, uint32_t len, uint32_t flags,
 }
 
 /**
- * raft_ioc_submit() - propose with all that there is to say
+ * raft_ioc_submit() - propose a command, with all options of the ioctl
  * @fd: the device, attached
- * @p: as <linux/raft.h> has it, @p->size is set here; what came of it (out)
+ * @p: the request and its outcome (in/out); @p->size is set here
  *
- * Never repeated, but with @p->client it is safe to do so.
+ * Never retries.  The caller can safely retry if @p->client is set.
  *
  * Return: 0, or a negative errno; see raft_ioc_unknown().
  */
@@ -172,7 +172,7 @@ int raft_ioc_submit(int fd, struct raft_ioc_propose *p)
 /**
  * raft_ioc_batch() - propose several commands and wait until all are applied
  * @fd: the device, attached
- * @commands: as <linux/raft.h> has them; what came of each (out), always
+ * @commands: the commands; the outcome of each is always filled in (in/out)
  * @n: how many, 1 to RAFT_BATCH_MAX
  * @flags: RAFT_PROPOSE_*
  * @timeout_ms: ms, for all of them, 0 for the time-out of the group
@@ -204,7 +204,7 @@ int raft_ioc_batch(int fd, struct raft_ioc_command *commands, uint32_t n,
 		 ret == -EBADF;
 	for (i = 0; i < n && !commands[i].error; i++)
 		;
-	/* Then the call has said nothing of each, and has proposed nothing. */
+	/* The ioctl proposed nothing, and reported no per-command outcomes. */
 	if (ret && (silent || i == n))
 		for (i = 0; i < n; i++)
 			commands[i].error = -ret;
@@ -217,7 +217,7 @@ int raft_ioc_batch(int fd, struct raft_ioc_command *commands, uint32_t n,
  * @timeout_ms: ms, 0 for the propose timeout of the group
  * @client: its id (out)
  *
- * Return: 0, or a negative errno; one that is unknown does no harm.
+ * Return: 0, or a negative errno; a retry after an unknown outcome is harmless.
  */
 int raft_ioc_session(int fd, uint32_t timeout_ms, uint64_t *client)
 {
@@ -232,10 +232,10 @@ int raft_ioc_session(int fd, uint32_t timeout_ms, uint64_t *client)
 }
 
 /**
- * raft_ioc_applied() - the state machine of this node has come so far
+ * raft_ioc_applied() - report the progress of the local state machine
  * @fd: the device, attached, open for writing
- * @index: up to here
- * @result: what the command at @index came to, or NULL
+ * @index: the last applied index
+ * @result: the result of the command at @index, or NULL
  * @len: its bytes
  *
  * Return: 0 or a negative errno.
@@ -297,7 +297,7 @@ int raft_ioc_snapshot_open(int fd, struct raft_ioc_snapshot_open *open)
  * raft_ioc_wait() - wait for something to be true
  * @fd: the device, attached
  * @what: RAFT_WAIT_*
- * @value: what for
+ * @value: the argument of the condition @what
  * @timeout_ms: ms, 0 to look only, RAFT_WAIT_FOREVER
  * @result: leader and event counter (out)
  *
@@ -346,13 +346,13 @@ int raft_ioc_status(int fd, struct raft_ioc_status *status,
 /**
  * raft_ioc_members() - change the members of the group
  * @fd: the device, attached, open for writing
- * @changes: what shall happen to whom
+ * @changes: the membership changes
  * @n: how many
  * @flags: RAFT_MEMBERS_JOINT, RAFT_MEMBERS_FORCE
  * @timeout_ms: ms, 0 for the propose timeout of the group, RAFT_WAIT_FOREVER
  * @result: outcome and index (out)
  *
- * Return: 0 or a negative errno, which means what @result->outcome says.
+ * Return: 0 or a negative errno; @result->outcome says whether the request took effect.
  */
 int raft_ioc_members(int fd, const struct raft_ioc_change *changes, uint32_t n,
 		     uint32_t flags, uint32_t timeout_ms,
@@ -375,7 +375,7 @@ int raft_ioc_members(int fd, const struct raft_ioc_change *changes, uint32_t n,
  * @timeout_ms: as in raft_ioc_members()
  * @result: outcome and leader (out)
  *
- * Return: 0 or a negative errno, which means what @result->outcome says.
+ * Return: 0 or a negative errno; @result->outcome says whether the request took effect.
  */
 int raft_ioc_transfer(int fd, uint32_t target, uint32_t timeout_ms,
 		      struct raft_ioc_transfer *result)
@@ -469,7 +469,7 @@ int raft_ioc_gate(int fd, struct raft_ioc_gate *gate)
  * @fd: the device, attached
  * @flags: RAFT_READ_*
  * @timeout_ms: as in raft_ioc_members()
- * @index: all that was acknowledged before is in the log up to here (out)
+ * @index: the read index, which covers every command acknowledged before the call (out)
  *
  * Return: 0 or a negative errno.  Changes nothing: it may be repeated.
  */
@@ -507,7 +507,7 @@ int raft_ioc_set(int fd, struct raft_ioc_set *set)
  * @timeout_ms: as in raft_ioc_members()
  * @result: outcome, and what the member said (out)
  *
- * Return: 0 or a negative errno, which means what @result->outcome says.
+ * Return: 0 or a negative errno; @result->outcome says whether the request took effect.
  */
 int raft_ioc_join(int fd, const struct raft_ioc_member *via, uint32_t flags,
 		  uint32_t timeout_ms, struct raft_ioc_join *result)

@@ -18,7 +18,7 @@
 #define RAFT_DEVICE		"/dev/raft"
 #define RAFT_WAIT_FOREVER	UINT32_MAX
 
-/* What was attempted: the same errno has another meaning in another place. */
+/* The operation that failed.  The meaning of an errno depends on it. */
 enum raft_ioc_op {
 	RAFT_OP_OPEN,
 	RAFT_OP_FEATURES,

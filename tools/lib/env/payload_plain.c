@@ -26,7 +26,7 @@ void raft_payload_put(void *payload)
  * raft_payload_bytes() - where the core writes a configuration
  * @payload: bytes
  *
- * Return: the same.
+ * Return: @payload, which is a plain buffer.
  */
 void *raft_payload_bytes(void *payload)
 {
