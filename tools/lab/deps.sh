@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# deps.sh - owns the list of Debian packages that building and testing need.
+# deps.sh - installs the Debian packages needed for building and testing.
 #
 #   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports languages deb bench, or all
 #   deps.sh -u                only renews apt's lists
 #
-# Installs what is missing and is done in a moment if nothing is. Never installs a
+# Installs only missing packages, and returns quickly if there are none. Never installs a
 # kernel: an image has hooks that change how the machine boots (kernel.sh unpacks them,
 # and their headers, into the cache). -n only prints the names of what is missing.
 # Refuses any system but Debian 12 and 13.
@@ -15,7 +15,7 @@ suite=$(debian_suite)
 
 group() {
 	case $1 in
-	# pahole: what 6.12's headers depend on, which are unpacked and not installed.
+	# pahole: a dependency of the 6.12 headers, which are unpacked rather than installed.
 	# gcc-12: the compiler of Debian 12's kernels, which the lab also uses on Debian 13.
 	build) echo gcc gcc-12 make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
 		kmod pkg-config bash pahole ccache liburing-dev ;;

@@ -3,8 +3,8 @@
 # systemd.sh - the machines of machine.sh under the real systemd, with the installed programs and
 # units. Source it in a guest, after cluster.sh.
 #
-#   systemd_boot I...        boots them; units may still be starting
-#   systemd_on I COMMANDS    as root's shell on machine I
+#   systemd_boot I...        boots the machines; units may still be starting
+#   systemd_on I COMMANDS    runs COMMANDS in a root shell on machine I
 #   systemd_shutdown I...    stops all units, and cuts the power; fails if /var/lib/raft stays busy
 #
 # Each machine is a container whose /etc/systemd/system is $TMP/node<I>.units. Of the distribution's
@@ -30,7 +30,7 @@ systemd_install() {
 	printf '%s\n' '[Journal]' Storage=volatile ReadKMsg=no RuntimeMaxUse=8M >"$SYSTEMD_STAGE/journald.conf"
 }
 
-# A machine has a /run of its own, but $TMP may be in the guest's.
+# Each machine mounts its own /run, which could hide $TMP, so bind-mount $TMP again.
 systemd_fstab() {
 	printf '%s,X-mount.mkdir\n' "$TMP /lab/tmp none bind" "run /run tmpfs mode=755" "/lab/tmp $TMP none bind" \
 		"machine /sys sysfs rw" "machine /sys/fs/cgroup cgroup2 rw" \
