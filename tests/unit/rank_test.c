@@ -15,9 +15,9 @@
 #define SETTLED		200	/* seconds */
 #define DAY		(24 * 3600)
 #define START_BYTES	24576
-#define RESERVE		(3000 << 10)	/* the keepers' share in a default log */
+#define RESERVE		(3000 << 10)	/* log bytes reserved for keepers by default */
 
-/* The faults of a node.  With a program, CHECK means that it fails soon after its start. */
+/* Node faults.  If the service is a program, CHECK makes it fail soon after it starts. */
 enum { LINK = 1, CHECK = 2, HOOK = 4, ABSENT = 8 };
 
 struct keeper {
@@ -40,7 +40,7 @@ static struct world {
 	bool hooks_only;
 	u64 now;		/* seconds */
 	u64 log_room;
-	unsigned int busy;	/* the cores run for so many more ticks */
+	unsigned int busy;	/* remaining ticks in which the cores run */
 	unsigned int moves;
 	u64 claim;
 	bool given_up;
@@ -214,7 +214,7 @@ static bool cores_are_busy(void)
 	return w.busy;
 }
 
-/* Returns the seconds that have passed. */
+/* Advance the keepers and the cores by one tick.  Returns the elapsed seconds. */
 static unsigned int world_tick(void)
 {
 	unsigned int i, seconds = w.busy ? 1 : 10;
@@ -306,7 +306,7 @@ static void try_faults(void)
 	if (!w.has_command && some_node_lacks(LINK))
 		judge(can_pass ? CHECK_WINS : LINK_WINS, outage <= OUTAGE_MAX);
 	moves = w.moves;
-	/* Longer than the longest pause. */
+	/* Run for longer than a keeper's longest pause between retries. */
 	longest_outage(320, 0);
 	judge(SETTLES, w.has_command ? w.moves <= moves + 2 * CASE_NODES :
 				       w.moves <= moves + CASE_NODES &&
@@ -343,7 +343,7 @@ static void test_combinations(void)
 	}
 }
 
-/* The hook has failed on all nodes.  Returns a standby. */
+/* Run until the hook has failed on all nodes.  Returns a standby. */
 static struct keeper *all_tried(bool has_command)
 {
 	struct keeper *k;
@@ -391,7 +391,7 @@ static void test_another_try(void)
 	ok(w.leader == w.keepers, "the preferred node gets the service back after the outage");
 }
 
-/* Node 1 has @fault for a moment, and its standbys always.  Returns the outage. */
+/* Inject @fault on all nodes, and repair node 1 after the failover.  Returns the longest outage. */
 static unsigned int outage_with_broken_standbys(unsigned int fault)
 {
 	struct keeper *k;
@@ -423,7 +423,7 @@ static void test_broken_standbys(void)
 	ok(w.moves == 1, "another try does not interrupt a slow start");
 }
 
-/* The preferred node has @fault, which shows after @start_takes.  Returns its starts in a day. */
+/* Count the starts in a day on a preferred node that fails with @fault after @start_takes. */
 static unsigned int starts_of_broken_favorite(bool has_command, unsigned int fault,
 					      unsigned int start_takes)
 {
@@ -571,7 +571,7 @@ static bool flap(unsigned int fault, unsigned int rest)
 static bool reserve_lasts_a_week(bool has_command, unsigned int rest)
 {
 	world_new(has_command, -1);
-	/* Nothing slows down before the last quarter. */
+	/* Keepers delay starts only in the last quarter of the reserve, so begin there. */
 	w.log_room = RESERVE / 4;
 	while (w.now < 7 * DAY)
 		flap(has_command ? CHECK : LINK, rest);
