@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# inputs_test.sh - each part of the full tier has the files that it uses among its inputs, so that a
-# change invalidates its record. TAP on stdout.
+# inputs_test.sh - each part of the full test tier must list the files it uses as inputs, so that
+# changing one invalidates the part's cached result. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
@@ -37,8 +37,9 @@ accepts "the manual" reads 'Documentation/.*\.rst' '*:raftctl.guide' '*:systemd.
 rejects "a file of cases is no input of the models" '' reads tests/module/cases/cluster/basics.sh 'models:*'
 rejects "the manual is no input of the drill" '' reads Documentation/index.rst 'drill:*'
 
-# Each file outside an area that names a path in it, and the steps that use that path through it.
-# A dash stands for a mere message, a release's own tree, or the files of case_files_of.
+# Columns: an area of the tree, a file outside the area that mentions a path in it, and the steps
+# that read the area through that file. A dash means that no step has to declare the area: the path
+# is only in a message, is in a release's own tree, or is covered by case_files_of.
 cat >"$tmp/readers" <<'END'
 cases tests/module/plan.py -
 cases tests/module/run.sh -
