@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154,SC2034 # the cases set and use these variables
-# shared.sh - functions that several files of cases/ need. No such file sees another one.
+# shared.sh - helpers shared by the files in cases/, which cannot call each other's functions.
 
-# A call of another file's function must fail its test, even after a ! or before a ||.
+# Calling an undefined function must fail the test, even after a ! or before a ||.
 command_not_found_handle() {
 	echo "$1: command not found" | tee -a "$TMP/missing" >&2
 	return 127
@@ -11,34 +11,34 @@ command_not_found_handle() {
 
 # --- Nodes of the group g --------------------------------------------------
 
-# shows I FIELD VALUE: until it does.
+# shows I FIELD VALUE: waits until node I's FIELD equals VALUE. shows_now checks only once.
 shows_now() { local field; raft_read g "$1" "$2" 2>/dev/null && [ "$field" = "$3" ]; }
 shows() { until_true shows_now "$@" || fail "node $1: $2 is $(raft_get g "$1" "$2"), not $3"; }
-# at_least I FIELD N: the number in a field of node I.
+# at_least I FIELD N: true if node I's FIELD is at least N.
 at_least() { local field; raft_read g "$1" "$2" && [ "$field" -ge "$3" ]; }
 node_failed() { shows_now "$1" failed disk; }
-# node_lost I: it says that its log is gone. Not before it heard somebody.
+# node_lost I: true if node I reports a lost log, which it detects only after hearing from a peer.
 node_lost() { ctl "$1" status g | grep -q '^  LOST'; }
 is_damaged() { [ "$(raft_get g "$1" snapshot_damaged)" = yes ]; }
 # snap I ARGS...: raftctl snapshot at node I.
 snap() { local i=$1; shift; ctl "$i" snapshot g "$@"; }
 klog_gets() { until_true klog_has "$1" || fail "the kernel log has nothing of /$1/"; }
 
-# json CMD...: it works, and prints lines of JSON. Without CMD stdin is to have some.
+# json [CMD...]: checks that CMD succeeds and prints JSON lines. Without CMD, checks stdin.
 json() {
 	"${@:-cat}" >"$TMP/json"
 	python3 -c 'import json, sys; lines = [json.loads(l) for l in sys.stdin]; assert lines, "nothing was printed"' <"$TMP/json"
 }
 
-# Without the dots that make them long.
+# Like same_logs, but strips the padding dots from the commands in $TMP/log.
 short_log() { same_logs "$@"; sed -i 's/\.*$//' "$TMP/log"; }
 
 # --- Groups of the initial network namespace, which have devices -----------
 
 host_ctl() { "$RAFT_TOOLS/raftctl" "$@"; }
 
-# host_up NAME...: each is a group of one node, unless it has a configuration already. They stop
-# when the test ends.
+# host_up NAME...: starts these groups, and stops them when the test ends. A group that has no
+# configuration file yet gets a single node.
 host_up() {
 	local name
 	trap 'host_ctl down --all --no-transfer; ip address del 10.77.0.1/32 dev lo' EXIT
@@ -53,7 +53,7 @@ host_log() { host_ctl tail "$1" --no-follow | xargs; }
 
 # --- Members ---------------------------------------------------------------
 
-# blank NAME I [PORT [HOST]]: node I, in no configuration, listens and waits to be joined.
+# blank NAME I [PORT [HOST]]: starts node I without members, waiting to be added to a group.
 blank() {
 	local name=$1 i=$2 port=${3:-7000} host=${4:-10.77.0.$2}
 	mkdir -p "$RAFT_DIR/n$i"
@@ -79,8 +79,8 @@ mend() { local i; for i; do ip -n labbr link set "v$i" up; done; }
 # sniffs I: node I has a packet socket that is bound to all protocols.
 sniffs() { ns "$1" grep -q ' 0003 ' /proc/net/packet; }
 
-# copies_refused I: node I refuses a copy of each datagram that it gets in 20 seconds.
-# Machine 4 sends the copies.
+# copies_refused I: records the datagrams to node I for 20 seconds, replays them from machine 4, and
+# checks that node I rejects them all.
 copies_refused() {
 	local refused
 	rm -f "$TMP/record"
@@ -109,7 +109,7 @@ set_mtu() {
 LARGE=1048576
 large() { local i=$1; shift; ns "$i" "$RAFT_TOOLS/module-large" "$@"; }
 
-# all_there SIZE [PREFIX COUNT]...: at each node, each once, bytes as they were made.
+# all_there SIZE [PREFIX COUNT]...: checks that every node has each command intact and exactly once.
 all_there() {
 	local size=$1 i
 	shift
@@ -126,7 +126,7 @@ all_there() {
 
 # --- Programs that strain the device ---------------------------------------
 
-# start_ready I COMMAND...: starts it at node I, as process $!, and waits until it says "ready".
+# start_ready I COMMAND...: starts COMMAND on node I as process $!, and waits for it to say "ready".
 start_ready() {
 	: >"$TMP/ready"
 	nsenter "--net=/run/netns/n$1" "${@:2}" 2>"$TMP/ready" &
@@ -134,34 +134,35 @@ start_ready() {
 }
 crowd() { start_ready "$1" "$RAFT_TOOLS/module-crowd" "${@:2}"; }
 
-# narrow_cluster N: a group g with little room for proposals, and links that keep that room full.
+# narrow_cluster N: starts group g with a small proposal buffer, and slow links that keep it full.
 narrow_cluster() {
 	local i
 	for ((i = 1; i <= $1; i++)); do ns $i tc qdisc add dev eth0 root netem delay 1ms rate 10mbit; done
 	cluster g "$1" -s 32M MaxUncommitted=32K
 }
-# rivals LIMIT NODE:KIND:COUNT:BYTES...: no writer waits while more than LIMIT bytes commit.
+# rivals LIMIT NODE:KIND:COUNT:BYTES...: runs competing writers. Fails if one of them starves, that
+# is, waits while more than LIMIT bytes commit.
 rivals() {
 	"$RAFT_TOOLS/module-rivals" "$@" >"$TMP/rivals" 2>&1 || fail "a writer starves: $(<"$TMP/rivals")"
 	cat "$TMP/rivals" >>"$TMP/remarks"
 }
 
-# The KiB that kmalloc() and vmalloc() hold.
+# Prints the memory allocated by kmalloc() and vmalloc(), in KiB.
 kernel_memory() { awk '/^(SUnreclaim|VmallocUsed)/ { sum += $2 } END { print sum }' /proc/meminfo; }
 
-# --- Logs that are longer than their memory --------------------------------
+# --- Logs that do not fit in memory ----------------------------------------
 
-WINDOW=64K			# Memory of the nodes
-# Commands of some length, each one another: 1 KiB and more.
+WINDOW=64K			# each node's Memory setting
+# window_text PREFIX N: prints N distinct commands of at least 1 KiB.
 window_text() { seq -f "%.0f $1 $(printf '%01020d' 0)" "$2"; }
 # window_cluster N: a group g of N nodes with little memory.
 window_cluster() { cluster g "$1" -s 32M "Memory=$WINDOW" "MaxUncommitted=64K" "SnapshotAt=100"; }
-# window_fill I PREFIX N: commands at node I, in order.
+# window_fill I PREFIX N: proposes the commands of window_text on node I, in order.
 window_fill() { window_text "$2" "$3" | propose g "$1" -q; }
-# window_read I [FROM]: all commands at node I, read by one reader.
+# window_read I [FROM]: prints node I's commands from index FROM, using a single reader.
 window_read() { ctl "$1" tail -g g --no-follow --from "${2:-1}"; }
 
-# window_is I PREFIX N: a reader from the first index gets these commands in order.
+# window_is I PREFIX N: checks that node I's log, read from index 1, matches window_text.
 window_is() {
 	window_read "$1" >"$TMP/read"
 	window_text "$2" "$3" | cmp -s - "$TMP/read" || {
@@ -170,7 +171,7 @@ window_is() {
 	}
 }
 
-# window_moved I: most of the log has left.
+# window_moved I: true if node I has evicted over 90% of its log from memory.
 window_moved() { [ "$(raft_get g "$1" window)" -gt $(($(raft_get g "$1" last) * 9 / 10)) ]; }
 
 # --- Disks and clocks ------------------------------------------------------
@@ -183,7 +184,7 @@ the_disk() {
 	losetup --find --show --nooverlap "$TMP/disk"
 }
 
-# part NAME OFFSET_MIB SIZE_MIB: a part of the disk of this boot, by device mapper.
+# part NAME OFFSET_MIB SIZE_MIB: creates /dev/mapper/NAME on a zeroed range of the guest's disk.
 part() {
 	local dev
 	dev=$(the_disk)
@@ -192,20 +193,20 @@ part() {
 	dd if=/dev/zero of="/dev/mapper/$1" bs=1M count="$3" status=none oflag=direct
 }
 
-# The byte where a text first stands in a file.
+# offset_in TEXT FILE: prints the byte offset of the first match.
 offset_in() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
 spoil() { printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 
-# noted I LOG: a hard state says that all entries of node I are durable. So its log is at rest.
+# noted I LOG: true if the hard state marks all of node I's entries as durable, so no write is due.
 noted() {
 	"$RAFT_TOOLS/raftdump" "$2" >"$TMP/noted" 2>&1 || :
 	grep -q " durable $(raft_get g "$1" last)\$" "$TMP/noted"
 }
 
-# move_clock SECONDS: forwards or backwards.
+# move_clock SECONDS: steps the wall clock. SECONDS may be negative.
 move_clock() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
 
-# alone_with_lease: of three nodes only $leader runs, and its lease lasts for minutes.
+# alone_with_lease: starts three nodes, gives $leader a lease of minutes, and stops the followers.
 alone_with_lease() {
 	cluster g 3
 	patient g
@@ -215,7 +216,8 @@ alone_with_lease() {
 	ctl "$leader" read -g g --lease >/dev/null
 }
 
-# boot_behind: only node 3 runs, without its log, as a boot that the others will take for an old one.
+# boot_behind: stops all nodes, then restarts node 3 without its log and with the clock set back.
+# Its peers will consider the new incarnation stale.
 boot_behind() {
 	cluster g 3
 	echo first | propose g 3 -q
@@ -229,7 +231,7 @@ boot_behind() {
 
 # --- The manual ------------------------------------------------------------
 
-# example FILE SECTION N: the Nth example in that section of a document, for the lab's addresses.
+# example FILE SECTION N: prints the section's Nth example, rewritten to use the lab's IP addresses.
 example() {
 	awk -v section="$2" -v n="$3" '
 		$0 == section { there = NR }
@@ -246,14 +248,14 @@ use_python_package() {
 	export LD_LIBRARY_PATH=$RAFT_TOOLS PYTHONPATH=$TOP/tools/libraftko/python:$TOP/examples
 }
 
-# counter_at I: the program under test runs at node I; its process is ${counters[I]}.
+# counter_at I: starts $program on node I, and stores its pid in ${counters[I]}.
 counter_at() {
 	nsenter "--net=/run/netns/n$1" "${program[@]}" 2>"$TMP/counter.$1" &
 	counters[$1]=$!
 }
 
-# total I COMMAND: the result at node I.
+# total I COMMAND: proposes COMMAND on node I, and prints the result.
 total() { ctl "$1" propose --result -- "$2"; }
 has_snapshot() { [ "$(raft_get demo "$1" snapshot)" -gt "$2" ]; }
-# ones N: so many commands, each of which adds 1.
+# ones N: proposes N commands that each add 1.
 ones() { yes 1 | head -n "$1" | propose demo "$leader" -q --batch 8; }

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# space.sh - filling the logs of the group g, and using their reserve. Source it.
+# space.sh - helpers that fill the logs of group g and use up their reserve. Source this file.
 
-# sectors BYTES: the logs in $RAFT_DIR get blocks of this size.
+# sectors BYTES: points $RAFT_DIR at a new file system on a disk with this sector size.
 sectors() {
 	local disk
 	truncate -s 400M "$TMP/sectors.$1"
@@ -13,7 +13,7 @@ sectors() {
 	mount "$disk" "$RAFT_DIR"
 }
 
-# snapshot_disk: folders for "Snapshots=/mnt/t%n/snap". That of node 1 can be frozen.
+# snapshot_disk: mounts the directories for "Snapshots=/mnt/t%n/snap". Node 1's supports fsfreeze.
 snapshot_disk() {
 	local i
 	mkdir -p /mnt/t{1,2,3}
@@ -32,7 +32,7 @@ fill_up() {
 	for size in 60000 10; do refused 1 'log is full' propose g "$1" -q < <(commands_of $size); done
 }
 
-# rotate N I...: N changes of $leader, among these nodes.
+# rotate N I...: transfers leadership N times among these nodes, and updates $leader.
 rotate() {
 	local n nodes=("${@:2}") next=0
 	for ((n = 1; n <= $1; n++)); do

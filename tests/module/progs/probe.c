@@ -483,7 +483,7 @@ static int do_poll_out(char **argv)
 	return 0;
 }
 
-/* unfit GROUP: reports the lowest rank until it is killed */
+/* unfit GROUP: report the node as unfit, with the lowest rank, until killed */
 static int do_unfit(char **argv)
 {
 	CHECK(!raft_ioc_fit(attach(argv[0], O_RDWR), 0, 0));

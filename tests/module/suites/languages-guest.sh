@@ -30,7 +30,7 @@ is_exact() {
 	printf '%s\n' a 12345678 abc | raftctl propose -g demo -q - &&
 		run "$1" && [ "$(commands)" = 4 ] && cmp out <(printf a12345678abc; cat command)
 }
-# Go makes two calls, and each other program makes one.
+# Does the discouraged call misbehave? Go merges two commands, and the other languages split one.
 is_wrong() {
 	run "$1" wrong || return
 	if [ "$1" = Go ]; then [ "$(commands)" = 5 ]; else [ "$(commands)" -gt 5 ]; fi
@@ -72,7 +72,7 @@ kill $reader
 # Without a quorum, each write times out and stays pending.
 renew --peer 2=127.0.0.1:7001 --propose-timeout 1500ms
 echo short >./command
-# times_out WRITES COMMAND...
+# times_out WRITES COMMAND...: COMMAND must time out, and leave WRITES more proposals pending.
 times_out() {
 	local before
 	before=$(</sys/class/raft/demo/pending)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# readme.sh [KERNEL] - runs the README's lines for one machine on Debian's kernel, with no module preloaded.
-# A line must succeed, and print what its comment "prints:" says. TAP on stdout.
+# readme.sh [KERNEL] - runs the README's single-machine commands on Debian's kernel, with no module
+# preloaded. Each must succeed, and its output must match any "prints:" comment. TAP on stdout.
 #
 # The make line runs on the host, in a fresh copy of the sources and for the guest's kernel,
 # because it would take the emulator many minutes.
@@ -16,7 +16,7 @@ tree=$PWD/build/readme
 mapfile -t lines < <(sed -n '/^## On one machine/,/^Or load/s/^    //p' README.md)
 [[ ${lines[0]:-} == make* && ${lines[*]} == *insmod*prints:* ]] || die "README.md has no lines for one machine"
 
-# typed LINE: runs it in the copy.
+# typed LINE: runs a README line in the copy of the sources, and reports a TAP result.
 typed() {
 	local status=0
 	(cd "$tree" && bash -c "$1") >"$tree.out" 2>"$tree.err" </dev/null || status=$?

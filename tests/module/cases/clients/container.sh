@@ -3,7 +3,8 @@
 # container.sh - clients in namespaces and without capabilities, as a container runtime starts them.
 # machine: um
 
-# contained I MINOR PROGRAM ARGS...: in the network of node I. MINOR is that of /dev/raft, or "none".
+# contained I MINOR PROGRAM ARGS...: runs PROGRAM without capabilities in node I's network
+# namespace. MINOR is the minor number for /dev/raft, or "none" to omit the device.
 contained() {
 	# shellcheck disable=SC2016
 	ns "$1" unshare --mount --pid --fork --kill-child --mount-proc sh -ec '
@@ -39,8 +40,8 @@ t_container() {
 }
 t "a container needs the device and the group's network, and is told which is missing" t_container 2
 
-# confined PATH PROGRAM ARGS...: with all capabilities, a private network, the host's configuration,
-# and only the device of the group a, at PATH.
+# confined PATH PROGRAM ARGS...: runs PROGRAM with all capabilities, a private network and the
+# host's configuration. Its only Raft device, at PATH, belongs to group "a".
 confined() {
 	# shellcheck disable=SC2016
 	NUMBER=$(tr : ' ' </sys/class/raft_log/a/dev) CONF=$RAFT_DIR \

@@ -18,7 +18,7 @@ counter() {
 	session=$(ctl 1 session)
 	is "$(ctl 1 propose --result --session "$session" --serial 1 0)" 0 "the total in a session"
 
-	# The log asks for snapshots, and each node gives its own.
+	# As the logs fill, the kernel requests a snapshot from the program on each node.
 	ones 400
 	for i in 1 2 3; do until_true has_snapshot $i 0 || fail "node $i has no snapshot: $(cat "$TMP/counter.$i")"; done
 	[ "$(raft_get demo 1 first)" -le "$(raft_get demo 1 snapshot)" ] || fail "no entries are kept for members that lag"
@@ -73,7 +73,7 @@ has_lines() { [ "$(wc -l <"$1")" = "$2" ]; }
 t_tickets() {
 	local i last=0
 	cluster demo 2 -s 1M SnapshotAt=5
-	# The second run resumes, and the third catches up with an empty file.
+	# The second run resumes from its state file. The third has no state, and must catch up.
 	for i in 1 1 2; do
 		: >"$TMP/drawn"
 		nsenter --net=/run/netns/n$i "$RAFT_TOOLS/example-tickets" "$TMP/state.$i" < <(seq 400) >"$TMP/drawn" &
@@ -108,14 +108,14 @@ t_kv() {
 }
 t "examples/kv.py: sessions and linearizable reads" t_kv
 
-# account_as VERSION: that version of the program replaces the running one.
+# account_as VERSION: replaces the running account.py with that version.
 account_as() {
 	account_ends
 	program=(python3 "$TMP/account$1.py" demo)
 	counter_at 1
 }
 account_ends() { [ -z "${counters[1]:-}" ] || { kill "${counters[1]}"; wait "${counters[1]}" || counters=(); }; }
-# rollback_is_refused INDEX: version 1 stops there, and version 2 returns.
+# rollback_is_refused INDEX: checks that version 1 exits at INDEX, then restarts version 2.
 rollback_is_refused() {
 	account_ends
 	refused 1 "at index $1: .*needs version 2 of this program" ns 1 python3 "$TMP/account1.py" demo

@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# refused.sh - what cannot be done is refused, each with a sentence of its own, and
-# changes nothing.
+# refused.sh - invalid operations fail with a specific error message, and change nothing.
 # machine: um
 
 export RAFT_ET=$STOCK_ET
@@ -21,7 +20,8 @@ t_foreign_log() {
 }
 t "a log of another node or group" t_foreign_log
 
-# Without any hard state nobody knows where the log begins: storage/faults.sh has the rest.
+# With both hard state slots erased, the start of the log is unknown. storage/faults.sh covers other
+# kinds of corruption.
 t_damaged() {
 	local log=$RAFT_DIR/g.2.log
 	cluster g 3
@@ -40,12 +40,13 @@ t_damaged() {
 }
 t "a log whose hard state is gone is refused and left alone" t_damaged
 
-# What a power-off in the last write leaves: the log of a running node, its last record torn.
+# Simulate a power failure during a write: copy a running node's log, and corrupt its last record.
 t_torn() {
 	local log=$RAFT_DIR/g.2.log at i
 	cluster g 3
 	lines whole 30 | propose g 1 -q
-	# A second later a hard state says that it was durable, and it is damaged.
+	# Retry if the copy came too late. After a second, the hard state marks the record as
+	# durable, and it then counts as corrupt instead of torn.
 	for i in {1..20}; do
 		lines "last$i" 1 | propose g 2 -q
 		cp "$log" "$TMP/crash"
@@ -101,9 +102,9 @@ t_address() {
 }
 t "an address that is not here, or taken" t_address 4
 
-# Two machines with one id: the others believe the newer boot, and there is no
-# authentication yet, so the real one may be shut out. The majority goes on, nothing is
-# lost or doubled, and a restart of the real one mends it.
+# Two machines use the same node id in a group without a key. The peers trust the newer incarnation,
+# so the real node may be locked out until it restarts. The majority keeps committing, and no
+# command is lost or duplicated.
 t_same_id() {
 	cluster g 3
 	mkdir "$RAFT_DIR/fake"
@@ -152,7 +153,7 @@ t_full() {
 	[ "$i" -lt 40 ] || fail "2 MB fit into a log of 1 MiB"
 	refused 1 'log is full' ctl "$leader" propose -g g --stdin <"$TMP/big"
 	for i in 1 2 3; do is "$(raft_get g $i failed)" none "why node $i has stopped itself"; done
-	# A full log still elects: the room for it is kept back.
+	# Elections still work with a full log, because space is reserved for them.
 	raft_down g "$leader"
 	# shellcheck disable=SC2046
 	raft_wait_leader g $(others 3 "$leader") >/dev/null
@@ -181,7 +182,7 @@ t_badinput() {
 }
 t "bad input to every ioctl" t_badinput
 
-# Without its bit, raftctl silently omits a feature. Only the fault hooks depend on our build.
+# raftctl silently skips a feature whose bit is missing. Only FAULTS depends on the build options.
 t_features() {
 	local name bit announced
 	announced=$(ns 1 "$RAFT_TOOLS/raftctl" --version | grep -oP 'features \K0x\w+')

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# limits.sh - the exceptions to rule 8, and the ways out that troubleshooting.rst gives.
+# limits.sh - the known exceptions to rule 8 of how-it-is-tested.rst, and the workarounds that
+# troubleshooting.rst gives for them.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -23,7 +24,7 @@ t_limit_full_voter() {
 }
 t "beside a full, lagging voter one failure ends reads, and resizing that voter helps" t_limit_full_voter
 
-# commits_in SECONDS: at node 2.
+# commits_in SECONDS: prints how far node 2's commit index advances in that time.
 commits_in() {
 	local before
 	before=$(raft_get g 2 commit)
@@ -48,7 +49,8 @@ t_limit_slow_leader() {
 }
 t "a leader with a slow disk sets the pace, and a transfer helps" t_limit_slow_leader
 
-# narrow_leader: a transfer fails, because node 1 has a slow link and busy $writers.
+# narrow_leader: saturates leader 1's slow link, so that a leadership transfer fails. Sets $writers
+# to the pids of the proposers.
 narrow_leader() {
 	writers=()
 	create --log-size 8M

@@ -6,7 +6,7 @@
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
 
-# cut_off I SECONDS: a partition in the switch, so the carrier stays up.
+# cut_off I SECONDS: partitions node I at the bridge, so that its link keeps its carrier.
 cut_off() {
 	ip -n labbr link set "v$1" nomaster
 	sleep "$2"

@@ -6,7 +6,8 @@
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
 
-# save_check CHECK: the hook would kill a shell that has the hook's text in its arguments.
+# save_check CHECK: saves a service with this health check. The pkill in its hook would kill the
+# hook's own shell if the hook's text appeared in that shell's arguments.
 save_check() {
 	on_machine 1 "exec raftctl lead g --enable --stop 1s --post-up 'pkill -f old.cfg; :' --check \"$1\"" 2>"$TMP/said"
 }
@@ -28,7 +29,7 @@ t_pgrep_check() {
 }
 t "a compound check with pgrep -f fails once its server is gone" t_pgrep_check 1
 
-# warnings CHECK: the number of warnings from a keeper in the foreground.
+# warnings CHECK: runs a keeper with this health check, and counts its "also matches" warnings.
 warnings() { ns 1 timeout 1 "$RAFT_TOOLS/raftctl" lead g --check "$1" -- sleep 600 2>&1 | grep -c 'also matches' || :; }
 
 t_pgrep_warning() {

@@ -6,7 +6,7 @@
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
 
-# stuck_program: the preferred node 1 has the service, and a process of it hangs on its disk.
+# stuck_program: starts the service on the preferred node 1, and makes it hang in a disk read.
 stuck_program() {
 	part db 0 1
 	trap 'dmsetup resume db' EXIT
@@ -26,7 +26,7 @@ all_say_stopping() {
 	done
 }
 
-# keeps_the_lead I SECONDS
+# keeps_the_lead I SECONDS: checks that node I stays leader in the same term for that long.
 keeps_the_lead() {
 	local term
 	term=$(raft_get g "$1" term)
@@ -93,7 +93,7 @@ t_stuck_claim_compacted() {
 }
 t "a keeper that never saw the claim also waits for the stop" t_stuck_claim_compacted 4
 
-# Node 1 has no keeper. It makes claims by hand, and is unfit with the lowest rank.
+# Node 1 runs no keeper. The test proposes its claims, and reports it as unfit with the lowest rank.
 t_unawaited_claims() {
 	local parts
 	rm -rf /run/raft

@@ -48,7 +48,7 @@ t "the manual: the quick start; nodes are added, replaced and removed" t_quick_s
 
 discard() { on_machine "$1" "$(example Documentation/operate/recovery.rst "Start from scratch" 1)"; }
 
-# playbook: the manual's script for three machines.
+# playbook: runs the manual's script that sets up three machines.
 playbook() {
 	grep -q node3 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' '3 node3' >>/etc/hosts
 	# shellcheck disable=SC2317 # the example calls it
@@ -98,7 +98,7 @@ t_guide_recover_peers() {
 	raft_level demo 1 2 3
 	raft_down demo 1 2 3
 	on_machine 2 "raftctl recover demo --create --yes-i-lost-the-majority" >"$TMP/token"
-	# The slip: the configuration stays.
+	# Operator error: the data is deleted, but the old configuration file is kept.
 	on_machine 1 "rm /var/lib/raft/demo.*; raftctl up demo"
 	refused 1 'run raftctl leave --force demo' on_machine 1 "raftctl join demo 10.77.0.2"
 	for i in 1 3; do
@@ -155,16 +155,17 @@ t_guide_restore() {
 t "the manual: a backup is restored into a new group" t_guide_restore
 
 etcd_call() { ns "$1" curl -sSf -m 60 -d "$3" "http://127.0.0.1:2379/v3/$2"; }
-# etcd_up I...: like the unit, it starts a daemon again after its node has stopped.
+# etcd_up I...: starts raft-etcd where it is not running. The systemd unit would likewise restart a
+# daemon that exited because its node stopped.
 etcd_up() {
 	local i
 	sleep 1
 	for i; do ns "$i" curl -sf http://127.0.0.1:2379/livez || { ns "$i" "$RAFT_TOOLS/raft-etcd" & } done
 	for i; do until_true ns "$i" curl -sf http://127.0.0.1:2379/health || fail "daemon $i is not healthy"; done
 }
-# etcd_put I KEY: prints the revision. Any word of four letters is base64.
+# etcd_put I KEY: writes KEY and prints the revision. Any four-letter KEY is valid base64.
 etcd_put() { etcd_call "$1" kv/put '{"key":"'"$2"'"}' | grep -oP '"revision":"\K\d+'; }
-# etcd_has "KEY REVISION...": on all nodes.
+# etcd_has "KEY REVISION...": checks that every node has exactly these keys and revisions.
 etcd_has() {
 	local i
 	for i in 1 2 3; do
@@ -257,8 +258,8 @@ t_guide_saved_snapshot() {
 }
 t "the manual: a copy from snapshot --save is restored" t_guide_saved_snapshot 2
 
-# Keys are switched on, then changed: each node syncs after each step, as the guide has it. All
-# nodes share /etc/raft here, so nothing has to be copied.
+# guide_step N NODES: runs example N of the manual's "Key rotation" on the leader, then syncs NODES.
+# All nodes share /etc/raft here, so the key file need not be copied.
 guide_step() {
 	local i
 	guide "$leader" security "Key rotation" "$1"
@@ -293,7 +294,7 @@ t_guide_keys() {
 }
 t "the manual: keys are switched on and changed" t_guide_keys
 
-# Members pass the filter, and nobody else does.
+# The manual's firewall rules admit members and block all other hosts.
 t_guide_filter() {
 	local i
 	RAFT_ET=2s cluster demo 3

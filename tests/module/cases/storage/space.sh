@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# space.sh - a full log refuses commands, and nothing else.
+# space.sh - a full log refuses commands, but all other operations keep working.
 # machine: um
 
 # shellcheck source=tests/module/space.sh
