@@ -1,18 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2034 # RAFT_DIR and only are for the scripts that are sourced
-# upgrade-guest.sh CASE... - runs in the guest of upgrade.sh: nodes change between a
-# released version and today's while clients write and read. Is what they see linearizable?
-# TAP on stdout.
+# upgrade-guest.sh CASE... - runs in the guest of upgrade.sh. Nodes switch between a released
+# version and the current one ("today") while clients write and read. The clients' history must be
+# linearizable. TAP on stdout.
 #
-# Both modules are loaded. Each node has a mount namespace, where /dev/raft is that of its
-# version. The clients of node 1 are compiled against the released header.
+# Both modules are loaded. Each node has a mount namespace in which /dev/raft belongs to the module
+# of its version. The clients of node 1 are compiled against the released header.
 # machine: um-sim --faults -m 768 -t 1500 -e SEED
 set -u
 TMP=/run/t LOG=/run/t.log
 TEST_LIMIT=${TEST_LIMIT:-700}
 RAFT_DIR=/lab/raft
-RAFT_ET=2s		# a leader has so long to hand over
+RAFT_ET=2s		# also the time limit for a leadership transfer
 export TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
@@ -25,11 +25,11 @@ touch "$LAB_EXPECT"
 mkdir -p "$TMP"
 only=("$@")
 
-# --- Nodes of two versions: instead of the functions of cluster.sh -----------
+# --- Mixed-version nodes: overrides for the functions of cluster.sh ----------
 
-home=()		# of each node: a process in its namespaces
-settings=()	# of the group that start makes
-tools=()	# of each node: the folder of its programs
+home=()		# per node: the pid of a process in its namespaces
+settings=()	# extra settings for the group that start() creates
+tools=()	# per node: the directory of its tools
 
 raft_load() { insmod "$RAFT_KO" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"} && insmod "$RELEASED_KO"; }
 unloaded() {
@@ -47,7 +47,7 @@ machine() {
 	until_true test -e "$TMP/home.$1" || fail "no namespaces for node $1"
 }
 
-# programs I VERSION: from now on. module I VERSION, too.
+# programs I VERSION, module I VERSION: select the version of node I's tools or of its module.
 programs() {
 	tools[$1]=$RAFT_TOOLS
 	[ "$2" = today ] || tools[$1]=$RELEASED_TOOLS
@@ -59,14 +59,14 @@ module() {
 
 empty_folders() { rm -rf "$TMP/node$1"/{etc,lib}/*; }
 
-# installed I VERSION: a machine with that version, and no files.
+# installed I VERSION: sets up machine I with that version, and without configuration or data.
 installed() {
 	machine "$1"
 	programs "$@"
 	module "$@"
 }
 
-# start VERSION...: a group of nodes 1, 2, ... with logs that are soon full.
+# start VERSION...: starts a group with one node per VERSION, and small logs that fill quickly.
 start() {
 	local i all
 	all=$(seq -s ' ' $#)
@@ -82,13 +82,13 @@ start() {
 	leader=$(raft_wait_leader g $all)
 }
 
-# change I VERSION: the steps of releases.rst. The programs come first: so those of each
-# version meet the module of the other one.
+# change I VERSION: upgrades or downgrades node I as releases.rst describes. The tools change first,
+# so each version's tools also run against the other version's module.
 change() {
 	echo "node $1: $2"
 	programs "$1" "$2"
 	ctl "$1" down g 2>"$TMP/down" || fail "node $1 does not stop: $(cat "$TMP/down")"
-	# A leader that hands over says nothing. Then nobody waits for an election.
+	# Empty stderr means that a leader transferred leadership, avoiding an election timeout.
 	[ ! -s "$TMP/down" ] || fail "node $1 stops, and says: $(cat "$TMP/down")"
 	module "$1" "$2"
 	raft_up g "$1"
@@ -115,7 +115,7 @@ clients() {
 
 written() { grep -cE '^[0-9]+ [0-9]+ [0-9]+ [0-9]+/append' "$TMP/history.$1" || :; }
 has_written() { [ "$(written "$1")" -ge "$2" ]; }
-# go_on: each node's clients get answers.
+# go_on: waits until the clients on each node have completed three more writes.
 go_on() {
 	local i n
 	for i in 1 2 3; do
@@ -124,7 +124,7 @@ go_on() {
 	done
 }
 
-# judge NAME: the clients end, and read all once more on each node.
+# judge NAME: stops the clients, which do a final read on each node, and checks linearizability.
 judge() {
 	local i history=$LAB_OUT/$1.history
 	kill "${CLIENTS[@]}"
@@ -135,7 +135,8 @@ judge() {
 	"$TOP/tests/module/suites/judge.sh" "$history" 30 >"$TMP/verdict" || fail "$(cat "$TMP/verdict")"
 	{
 		sed "s|$LAB_OUT/||; 1q" "$TMP/verdict"
-		# Beside the test's own pauses, an election or a disk would take most of it.
+		# Report the longest write gap. It comes from the test's pauses, an election or a
+		# disk.
 		awk '$4 ~ /append/ && $3 != "-" { print $3 }' "$history" | sort -n |
 			awk 'NR > 1 && $1 - t > most { most = $1 - t } { t = $1 }
 				END { printf "the longest time without an answered write: %d ms\n", most / 1000000 }'
@@ -163,7 +164,7 @@ led_by() {
 }
 lead() { until_true led_by "$1" || fail "node $1 does not lead"; }
 
-# lag I: node I is off until the leader's log lacks what it needs, and gets a snapshot.
+# lag I: stops node I until the leader has compacted past its log, so that it needs a snapshot.
 snapshot_after() { [ "$(raft_get g "$1" snapshot)" -gt "$2" ]; }
 compacted_beyond() { [ "$(raft_get g "$1" first)" -gt $(($2 + 1)) ]; }
 lag() {
@@ -176,7 +177,7 @@ lag() {
 	go_on
 }
 
-# members I J: node I lets node 4 go, and takes the vote of node J for a while.
+# members I J: through node I, removes node 4, then demotes node J and promotes it again.
 promoted() { ctl "$1" member promote -g g "$2" >/dev/null; }
 members() {
 	ctl "$1" member remove -g g 4 >/dev/null
@@ -209,7 +210,7 @@ t_stays() {
 t "one stays old while members, leaders and snapshots change: linearizable" t_stays 4
 tell
 
-# with_token I OPTION...: today's raftctl joins on a machine without files.
+# with_token I OPTION...: joins machine I to the group with the token in $TMP/token.
 with_token() { ctl "$1" join g "${@:2}" --token-file "$TMP/token" --log-size 8M; }
 t_token() {
 	local i
@@ -225,7 +226,7 @@ t_token() {
 }
 t "machines join with a token under an old leader" t_token 5
 
-# The released leader never tells the node that it has given up.
+# A released leader never tells a joining node that it has abandoned the join.
 t_join_ends() {
 	installed 1 released
 	installed 2 today
@@ -236,11 +237,11 @@ t_join_ends() {
 }
 t "a join that cannot succeed ends under an old leader" t_join_ends 2
 
-# systemctl reload, between make install and rmmod.
+# Simulates systemctl reload after make install, while the old module is still loaded.
 t_sync() {
 	start released
 	programs 1 today
-	# This may replace the defaults of an early build.
+	# The first sync may change settings, because early builds had other defaults.
 	ctl 1 sync "$RAFT_DIR/g.conf"
 	raft_conf g 1 -s 1M SnapshotAt=7
 	is "$(ctl 1 sync "$RAFT_DIR/g.conf") $(raft_get g 1 snapshot_at)" "SnapshotAt = 7 7" "the change"
@@ -278,7 +279,8 @@ reinstall() {
 	ctl "$1" up --boot g
 }
 
-# Each version joins a leader of the other, with the other's token, and starts from its files.
+# Each version joins the other version's leader with that leader's token. Then each version restarts
+# from the files that the other wrote.
 t_created() {
 	local i
 	installed 1 released
@@ -392,8 +394,8 @@ t_keyed() {
 t "a mixed group with a key, and an old program on today's module: linearizable" t_keyed
 tell
 
-# Version 24b59c5 drops the rest of a packet after a sealed datagram. So those of group g must
-# not share packets with those of group k, which has the same port and the same heartbeat.
+# Version 24b59c5 drops the rest of a packet after an encrypted datagram. So group g must not share
+# packets with the encrypted group k, which has the same port and heartbeat interval.
 t_beside_keys() {
 	local i before
 	start today today released
@@ -416,7 +418,7 @@ t "an old node is named in a group with a key, and works on in a group without" 
 
 # --- raft-etcd ----------------------------------------------------------------
 #
-# Keys and values are base64, as any word of four letters and digits is.
+# Keys and values must be base64. Any word of four letters or digits qualifies.
 
 daemons=()
 case $RELEASED in 094d15e) released_format=1 ;; 6c57f27) released_format=2 ;; *) released_format=3 ;; esac
@@ -433,7 +435,7 @@ stores_format() {
 }
 daemon_down() { kill "${daemons[$1]}"; wait "${daemons[$1]}" || :; }
 
-# requests I [PATH BODY]...: prints an answer on each line.
+# requests I [PATH BODY]...: sends the requests to node I's daemon, and prints one reply per line.
 requests() {
 	local node=$1 words=()
 	while shift && [ $# -gt 0 ]; do
@@ -443,7 +445,8 @@ requests() {
 	ns "$node" curl --fail-early "${words[@]:1}"
 }
 
-# writes I DIGIT: five revisions with each kind of command. Lease DIGIT stays, and has keyDIGIT.
+# writes I DIGIT: creates five revisions, using every kind of command. Leaves lease DIGIT behind,
+# with keyDIGIT attached.
 writes() {
 	requests "$1" \
 		lease/grant '{"ID":'"$2"',"TTL":900'"$2"'}' \
@@ -456,8 +459,8 @@ writes() {
 		kv/deleterange '{"key":"gone"}' >/dev/null
 }
 
-# store I: all keys, now and at an old revision, and the leases; without what depends on the node,
-# the term or the time.
+# store I: prints the leases, and all keys at the current and at an old revision. Omits fields that
+# depend on the node, the term or the time.
 store() {
 	local answers all='"key":"AA==","range_end":"AA=="'
 	answers=$(requests "$1" kv/range "{$all}" kv/range "{$all,\"revision\":5}" lease/leases '{}' \
@@ -467,7 +470,7 @@ store() {
 	sed -E 's/"(member_id|raft_term|TTL)":"[0-9]+"//g' <<<"$answers"
 }
 
-# compact_log I: writes until node I has all earlier entries in its snapshot only.
+# compact_log I: writes until node I has compacted all entries that its log holds now.
 compact_log() {
 	local last
 	last=$(raft_get g "$1" last)
@@ -480,7 +483,8 @@ filled_beyond() {
 	return 1
 }
 
-# hand_over VERSION DIGIT: leaves writes in the snapshot and in the log, for that version to open.
+# hand_over VERSION DIGIT: puts writes in both the snapshot and the log, switches node 1 to VERSION,
+# and checks that the store is unchanged.
 hand_over() {
 	local before last
 	writes 1 "$2"
@@ -501,7 +505,7 @@ hand_over() {
 	is "$(store 1)" "$before" "the store as '$1' opens it"
 }
 
-# A single node, so that no peer can make up for what it fails to read.
+# Use a single node, so that replication from a peer cannot hide a failure to read the files.
 t_etcd_store() {
 	start released
 	daemon_up 1
@@ -517,7 +521,7 @@ t_etcd_store() {
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
 
-# The released daemon does not declare itself, and has taken no snapshot yet.
+# The released daemon does not register as a state machine, and has taken no snapshot yet.
 t_etcd_retention() {
 	local before
 	start today
@@ -539,7 +543,7 @@ t_etcd_retention() {
 }
 t "raft-etcd: RetainEntries does not erase the keys of the released daemon" t_etcd_retention 1
 
-# restore I J: node J is off until leader I must send it a snapshot.
+# restore I J: keeps node J stopped until leader I must send it a snapshot.
 restore() {
 	lead "$1"
 	daemon_down "$2"
@@ -574,7 +578,7 @@ t_etcd_mixed() {
 	same_stores
 	restore 2 1
 	same_stores
-	# An old daemon withdraws the announcement of its predecessor.
+	# After a downgrade, the format that the node's newer daemon announced must no longer count.
 	daemon_of 3 today
 	daemon_of 3 released
 	daemon_of 1 today
@@ -590,7 +594,8 @@ t "raft-etcd: old and new daemons have one store, and load each other's snapshot
 revision() { requests "$1" kv/range '{"key":"same"}' | grep -oP '"revision":"\K\d+'; }
 all_keys() { requests "$1" kv/range '{"key":"AA==","range_end":"AA=="}' | sed -E 's/"(member_id|raft_term)":"[0-9]+"//g'; }
 
-# lose_node_2: recovers on node 1. rejoin VERSION: machine 2 returns with that daemon.
+# lose_node_2: wipes machine 2, and recovers the group on node 1.
+# rejoin VERSION: joins machine 2 to the group, and selects that version of the daemon.
 lose_node_2() {
 	local i
 	for i in 1 2; do daemon_down $i; ctl $i down g --no-transfer; done
@@ -661,7 +666,7 @@ t_etcd_old_jump() {
 	sleep 3
 	rejoin released
 	both_agree
-	# Against the manual's order, the old daemon's node gets the entry with the jump.
+	# Rejoin earlier than the manual says, so the old daemon gets the revision jump as an entry.
 	lose_node_2
 	rejoin released
 	daemon_up 1
@@ -689,7 +694,7 @@ t "raft-etcd: a released daemon refuses the new jump, and continues after a down
 
 import_at() { ns "$1" "$RAFT_TOOLS/raft-etcd" import --endpoints 10.77.0.3:2379 127.0.0.1:2379; }
 
-# Machine 3 has another group, which stands in for etcd.
+# Machine 3 runs a separate group as a mock of the etcd cluster to import from.
 t_etcd_import() {
 	local round=1 i
 	for i in 1 2 3; do installed $i today; done
@@ -718,7 +723,7 @@ t_etcd_import() {
 }
 t "raft-etcd: no import beside a released daemon, which serves the keys after a downgrade" t_etcd_import 3
 
-# A released module accepts RetainEntries beside a state machine.
+# A released module accepts RetainEntries even if the group has a state machine.
 t_etcd_retain() {
 	local before
 	start released
@@ -738,12 +743,13 @@ t_etcd_retain() {
 }
 t "raft-etcd: replaces the empty snapshot of a released module" t_etcd_retain 1
 
-# Node 1 is released, node 2 is today's, and node 3 has today's keeper on the released module.
+# Node 1 runs the release, node 2 the current version, and node 3 the current keeper on the released
+# module.
 t_keepers() {
 	local i next keeper at=0 shells=() gated=node=2
 	client_net_up
 	RAFT_ET=300ms start released today released
-	# The last check reads all claims, which the kernel would compact.
+	# Prevent compaction, because the final check reads all claims from the log.
 	for i in 1 2 3; do ctl $i set -g g SnapshotAt=100; done
 	programs 3 today
 	ctl 1 lead g "${ADDRESSES[@]}" --stop 4s -- sleep 600 &
@@ -753,7 +759,8 @@ t_keepers() {
 	for i in 1 2 3; do
 		lead $i
 		until [ "$at" = $i ]; do until_true answered_by_other "$at" || fail "node $i does not answer"; done
-		# Without a gate, the address now stays until the guard deletes it.
+		# Freeze the keeper. Without the gate (a packet filter), the address stays reachable
+		# until the guard process deletes it.
 		keeper=$(pgrep -P "${shells[i]}") next=$((i % 3 + 1))
 		kill -STOP "$keeper"
 		ip -n labbr link set v$i down
@@ -782,7 +789,7 @@ t_live_quorum() {
 }
 t "released nodes cause no NO PATH, and bear member --force" t_live_quorum
 
-# with_library VERSION <PYTHON: runs at node 1.
+# with_library VERSION <PYTHON: runs the script on node 1 with that version of libraftko.
 with_library() {
 	local library=$RAFT_TOOLS package=$TOP/tools/libraftko
 	[ "$1" = today ] || library=$RELEASED_LIBRARY package=$RELEASED_LIBRARY
@@ -860,7 +867,7 @@ t_renumber() {
 lists_address() { [[ $(ctl "$1" member list g) == *"$2:"* ]]; }
 t "a released module refuses renumber, and learns the new address from the log" t_renumber
 
-# mixed_group [raft_conf's words]: today's node 1 leads, and node 3 is released.
+# mixed_group [raft_conf options]: starts three nodes. Node 1 leads; only node 3 runs the release.
 mixed_group() {
 	installed 1 today
 	installed 2 today
@@ -928,7 +935,8 @@ t "a leader whose compaction hangs gives way to released nodes" t_gives_way
 
 serves() { [[ $(ctl "$1" lead g --status) == "node $1,"* ]]; }
 
-# Node 1 is released, node 2 is today's, and node 3 has today's keeper on the released module.
+# Node 1 runs the release, node 2 the current version, and node 3 the current keeper on the released
+# module.
 t_awaits_stop() {
 	local i
 	snapshot_disk
@@ -951,13 +959,13 @@ t_awaits_stop() {
 }
 t "today's keeper waits for a released keeper's slow stop, on either module" t_awaits_stop
 
-# Only the keeper of node 1 and the module of node 3 are today's.
+# Node 1's keeper and node 3's module are the current version. Everything else is the release.
 t_earns_return() {
 	local i server
 	RAFT_ET=500ms start released released today
 	programs 1 today
 	programs 3 released
-	# A keeper whose log has lost the last claim would wait longer.
+	# Prevent compaction: a keeper waits longer if the last claim is no longer in its log.
 	for i in 1 2 3; do ctl $i set g SnapshotAt=100; done
 	ctl 1 set g Priority=5
 	(exec -a 'server -f web.cfg' sleep 1d) &
@@ -991,7 +999,7 @@ t_retains_more() {
 			((i >= limit || i >= $(raft_log g 3 | wc -l))) || fail "only $i commands are kept of $limit"
 		done
 	done
-	# Today's raftctl asks for the size that the loaded module needs.
+	# The minimum log size that raftctl restore demands depends on the loaded module.
 	programs 3 today
 	ctl 1 backup g "$TMP/backup"
 	for i in 2 3; do

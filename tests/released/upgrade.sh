@@ -21,9 +21,9 @@ versions=("${RELEASED_VERSIONS[@]}")
 # shellcheck disable=SC2046
 [ $# -gt 0 ] || set -- $(grep -oP '^t ".*" \Kt_\w+' tests/released/upgrade-guest.sh)
 
-# applies CASE VERSION: 24b59c5 has no keys, no raftctl lead and no raft-etcd. 6c57f27 added create,
-# backup files, the gate, and the protection of state machines from retention. 18b4598d added renumber
-# and raft-etcd's store 3.
+# applies CASE VERSION: true if CASE is meant for that release. 24b59c5 has no keys, no raftctl lead
+# and no raft-etcd. 6c57f27 added create, backup files, the gate, and the protection of state
+# machines from retention. 18b4598d added renumber and raft-etcd's store format 3.
 applies() {
 	case $1 in
 	t_beside_keys) [ "$2" = 24b59c5 ] ;;
