@@ -12,6 +12,8 @@ export STANDIN=$tmp/standin CONFIGURATION_DIRECTORY=$tmp/standin/places
 
 # fresh: resets the mock to a running group "demo" with applied index 100 and no readable records.
 fresh() {
+	# Without the mock, raftctl would act on this machine.
+	[ -e "$top/build/standin.so" ] || { echo "run make build/standin.so first" >&2; exit 2; }
 	rm -rf "$STANDIN"
 	mkdir "$STANDIN"
 	: >"$STANDIN/device"
