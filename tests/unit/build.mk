@@ -26,7 +26,7 @@ $(B)/unit/recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
 
 # The kernel's WAL runs on stand-ins: each kernel header that it includes leads to kernel/kernel.h.
 WAL_SRC := $(filter-out %/fault.c,$(wildcard kmod/wal/*.c)) kmod/lib/payload.c \
-	$(wildcard tests/unit/kernel/*.c)
+	kmod/lib/service_record.c $(wildcard tests/unit/kernel/*.c)
 WAL_STAND_INS := $(addprefix $(B)/unit/kernel/,$(filter-out linux/types.h,$(sort $(shell \
 	sed -nE 's/^.include <((linux|net)\/.*)>.*/\1/p' kmod/wal/*.[ch] kmod/lib/payload.[ch] \
 	kmod/lib/thread.h))))
