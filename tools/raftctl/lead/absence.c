@@ -51,7 +51,7 @@ static int end_await(const char *name, uint32_t id, bool (*remains)(const char *
 	return CTL_FAILED;
 }
 
-/* The keeper of a stuck service must stay: it keeps the leadership from moving. */
+/* Fail if the service is stuck stopping.  Its keeper must then stay, to prevent a failover. */
 int ctl_service_stuck_check(const char *name, uint32_t id)
 {
 	return end_await(name, id, is_stopping);
@@ -71,7 +71,7 @@ int ctl_service_exclude(const char *name, uint32_t id, int *lock)
 	return *lock < 0 ? CTL_FAILED : end_await(name, id, has_processes);
 }
 
-/* A later group of this name must not inherit the service's failures, or its maintenance. */
+/* A new group with this name must not inherit the failure history or the maintenance marker. */
 void ctl_service_forget(const char *name, uint32_t id)
 {
 	char path[PATH_MAX];

@@ -2,8 +2,9 @@
 /*
  * address.c - the IP addresses that move along with the service.
  *
- * The order is: gate, addresses, command; and the reverse before the claim is released.  If the
- * keeper dies, the kernel deletes the addresses.  On a module without gates they expire instead.
+ * A start installs the gate, adds the addresses and runs the command.  A stop undoes this in
+ * reverse order before releasing the claim.  If the keeper dies, the kernel deletes the addresses.
+ * On a module without gates they expire instead.
  *
  * An IPv4 address is added as a /32, with a separate route if the machine has none.  With its real
  * prefix it could become the primary address of its subnet.  It would then be the source of the
@@ -98,7 +99,7 @@ static uint32_t owner_of(const struct lead *l, const struct lead_address *a)
 	return 0;
 }
 
-/* Would a route to the network of @a take over the path to a member, as from a gateway? */
+/* Would a route to @a's network override the route to a member, such as one via a gateway? */
 static bool route_diverts(const struct lead *l, const struct lead_address *a)
 {
 	const struct ctl_snapshot *snap = &l->node.snap;

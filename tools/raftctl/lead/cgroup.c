@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * cgroup.c - the control group in which the service runs, so that none of its processes
- * gets away.
+ * cgroup.c - the control group that contains all processes of the service.
  *
- * It lies below that of the keeper.  Its path is in a file in /run/raft, which the keeper has
- * locked: a later keeper of this node ends the processes that an earlier one has left.
+ * It is a child of the keeper's control group.  Its path is stored in the keeper's lock file in
+ * /run/raft, so that the node's next keeper can kill any leftover processes.
  */
 #include "node.h"
 
@@ -21,7 +20,7 @@
 
 #define CGROUPS		"/sys/fs/cgroup"
 #define CGROUP_MAX	2048	/* longest path of a process's cgroup */
-#define HOOKS		"hook"	/* below the control group of the service */
+#define HOOKS		"hook"	/* the child cgroup in which hooks run */
 #define NAP_MS		10
 
 /* Write @text to a file of the control group.  Return: 0 or a negative errno. */
@@ -62,7 +61,7 @@ int lead_cgroup_join(const struct lead_node *node, pid_t pid)
 }
 
 /**
- * lead_cgroup_kill() - kill all that runs in the control group
+ * lead_cgroup_kill() - kill all processes in the control group
  * @node: this node
  */
 void lead_cgroup_kill(const struct lead_node *node)
@@ -121,7 +120,7 @@ bool lead_cgroup_hook_empty(const struct lead_node *node)
 	return is_empty(node, HOOKS "/cgroup.events");
 }
 
-/* The folder of the control group that @file, a /proc/PID/cgroup, names. */
+/* Read the control group's directory from @file, which is a /proc/PID/cgroup. */
 static int read_cgroup(const char *file, char *path, size_t size)
 {
 	char line[CGROUP_MAX];
@@ -155,7 +154,7 @@ bool lead_cgroup_escaped(const struct lead_node *node, pid_t pid)
 }
 
 /*
- * Lock the file @name in LEAD_RUN_DIR, waiting for at most the time to stop.  Returns the open
+ * Lock the file @name in LEAD_RUN_DIR, waiting for at most @node->stop_ms.  Returns the open
  * file, -EBUSY, or -EIO after printing an error.
  */
 int lead_lock(const struct lead_node *node, const char *name)

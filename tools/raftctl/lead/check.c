@@ -2,8 +2,8 @@
 /*
  * check.c - --check: a command that tests the service once a second.
  *
- * The keeper never waits for a check.  With a command, checks run only where the command runs.  A
- * service that is only an address has its program on every node, so there they run all the time.
+ * The keeper never blocks on a check.  If the service has a command, only the holder runs checks.
+ * An address-only service has its server running on every node, so all nodes run checks.
  */
 #include "keeper.h"
 
@@ -86,9 +86,9 @@ static void discard_check(struct lead_check *c)
 }
 
 /*
- * If the keeper has stood still for as long as the check may take to fail, the node is unfit until
- * a new check passes.  A command is not stopped for that: the keeper's silence has moved it already
- * if another node could take it.
+ * If the keeper has stalled for as long as the check needs to detect a failure, the node is unfit
+ * until a new check passes.  A service with a command is exempt: the expired fitness report would
+ * already have caused a failover if another node were available.
  */
 static void expire_verdict(struct lead *l)
 {
@@ -118,7 +118,7 @@ void lead_check_poll(struct lead *l)
 		count_result(l);
 		discard_check(c);
 	} else if (c->child.pid && age >= UNKILLABLE_S * RAFT_NS_PER_S) {
-		/* A check that cannot be killed keeps failing.  More of them would only pile up. */
+		/* Count an unkillable check as failed.  Starting more would pile them up. */
 		count_result(l);
 	}
 	if (!c->child.pid && age >= INTERVAL_S * RAFT_NS_PER_S && !start_check(l))

@@ -26,7 +26,7 @@ uint64_t lead_clock(void)
  * lead_tick() - the interval for polling the group's status
  * @node: this node
  *
- * Return: ms, at most a sixteenth of the time to stop.
+ * Return: the interval in ms, at most a sixteenth of the stop timeout.
  */
 int lead_tick(const struct lead_node *node)
 {
@@ -35,7 +35,7 @@ int lead_tick(const struct lead_node *node)
 
 	if (!node->has_hooks)
 		return ms;
-	/* Hooks get no time to stop, so wake up when the lease ends. */
+	/* Hooks are killed as soon as the lease ends, so wake up by then. */
 	if (st->lease_left_ns)
 		ms = MIN(ms, st->lease_left_ns / RAFT_NS_PER_MS + 1);
 	return MIN(ms, st->election_timeout_ms / 2 + 1);

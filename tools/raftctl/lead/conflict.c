@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define PROBE_PAUSE_MS	10000
-/* So many probes in a row begin and end a conflict.  A single probe may lose a packet. */
+/* Consecutive probes needed to raise or clear a conflict, since one probe may lose a packet. */
 #define PROBES_TO_BEGIN	2
 #define PROBES_TO_END	3
 #define MAC_TEXT_LEN	18
@@ -40,7 +40,7 @@ static void first_answer(const struct lead_node *node, const struct lead_probe *
 				   sizeof(addr)), mac_text(p->answers[i].mac[0], mac));
 }
 
-/* No probe finds a program on the holder's own machine, such as keepalived, that has an address. */
+/* Check whether a local program, such as keepalived, has added an address.  Probes miss that. */
 static void note_own_machine(const struct lead_node *node, struct lead_probe *p)
 {
 	const struct lead_address *a;
@@ -74,7 +74,7 @@ bool lead_conflict_note(struct lead *l, const struct lead_report *report)
 	return true;
 }
 
-/* The service starts here.  The previous holder's last packets may still be on their way. */
+/* Delay the first probe after a start: the previous holder's packets may still be in flight. */
 void lead_conflict_reset(struct lead *l)
 {
 	memset(&l->probe, 0, sizeof(l->probe));

@@ -10,7 +10,7 @@
 /* An election is normally over within this many election timeouts. */
 #define ELECTION_TIMEOUTS	3
 
-/* On the holder, after lead_look().  A transfer gives the lease up, even if it then fails. */
+/* Call on the holder after lead_look().  Even a failed transfer gives up the lease. */
 void lead_contact_observe_lease(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
@@ -23,7 +23,7 @@ void lead_contact_observe_lease(struct lead *l)
 		c->lease_expired = lead_clock() >= l->node.lease->until;
 }
 
-/* On a standby, after lead_look(). */
+/* Detect a partition.  Call on a standby after lead_look(). */
 void lead_contact_observe_leader(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;

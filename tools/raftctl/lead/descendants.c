@@ -28,7 +28,7 @@ struct process_table {
 	size_t n;
 };
 
-/* The processes from before the keeper began.  A shell may have left some as its children. */
+/* Processes that predate the keeper.  It may have inherited some as children from a shell. */
 static struct process_table older;
 
 static int compare_pids(const void *a, const void *b)
@@ -126,7 +126,7 @@ bool lead_descendants_gather(const struct lead_node *node)
 	return found;
 }
 
-/* The keeper has reaped @pid, which a process of the service may get next. */
+/* Forget a reaped @pid, because a process of the service may reuse it. */
 void lead_descendants_reaped(pid_t pid)
 {
 	struct process *inherited = find_process(&older, pid);

@@ -34,7 +34,7 @@ static int store(const char *name, const char *text)
 	return err ? CTL_FAILED : CTL_OK;
 }
 
-/* A keeper from another unit would keep this unit failing. */
+/* Stop the unit, and check that no other keeper runs, which would make the unit fail. */
 static int stop_keeper(struct lead *l)
 {
 	if (!ctl_systemd_runs())
@@ -119,7 +119,7 @@ int lead_disable(const char *name)
 
 	if (unit("stop", name) || unit("disable", name) || store(name, NULL))
 		return CTL_FAILED;
-	/* A record would keep the service in the metrics, as one that is down. */
+	/* A leftover record would make the metrics report the service as down. */
 	lead_record_delete_unused(name);
 	ctl_changed();
 	printf("%s %s.\n", saved ? "Deleted" : "There is no", lead_saved_path(name));

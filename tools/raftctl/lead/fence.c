@@ -10,12 +10,12 @@
 #include <errno.h>
 
 /**
- * lead_fence_open() - disarm the fence of an earlier keeper, and see whether this one may arm it
- * @l: the service; nothing of it is left on this machine
+ * lead_fence_open() - disarm an earlier keeper's fence, and check that fencing is allowed
+ * @l: the service; its processes and addresses on this machine have been removed
  *
- * Otherwise, the kernel's refusal would show only during a failover.
+ * Without this early check, a refusal by the kernel would surface only during a failover.
  *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
+ * Return: CTL_OK, or an exit code after printing an error.
  */
 int lead_fence_open(struct lead *l)
 {
@@ -28,11 +28,11 @@ int lead_fence_open(struct lead *l)
 }
 
 /**
- * lead_fence_arm() - arm the fence, if the operator wants one
+ * lead_fence_arm() - arm the fence if --fence was given
  * @l: the service, which has a lease and has not started
- * @token: of the claim
+ * @token: the index of the claim
  *
- * Return: CTL_OK; -1: the lease is lost already; else the exit code of an explained failure.
+ * Return: CTL_OK, -1 if the lease is already lost, or an exit code after printing an error.
  */
 int lead_fence_arm(struct lead *l, uint64_t token)
 {
@@ -52,7 +52,7 @@ int lead_fence_arm(struct lead *l, uint64_t token)
 /**
  * lead_fence_disarm() - disarm the fence after the service of a claim has stopped
  * @node: this node
- * @token: of that claim, 0 if it had no fence.  The fence of a later claim stays armed
+ * @token: the index of that claim, 0 if it had no fence.  The fence of a later claim stays armed
  */
 void lead_fence_disarm(const struct lead_node *node, uint64_t token)
 {

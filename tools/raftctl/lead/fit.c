@@ -15,8 +15,8 @@
 #define REPORT_VALID_MS		3000
 
 /*
- * A command that fails its check is stopped before the node hands over, because it might hang in a
- * disk and write again later.  With a fence that is safe, and the node hands over at once.
+ * A command that fails its check is stopped before the node hands over, because it might be blocked
+ * in disk I/O and write again later.  A fence prevents that, so a fenced node hands over at once.
  */
 static bool is_failing(const struct lead *l)
 {
@@ -71,7 +71,7 @@ bool lead_fit_may_start(const struct lead *l)
 	return f.now >= lead_restart_at(&l->history, &f);
 }
 
-/* Returns CTL_OK, or the exit code of a failure that has been explained. */
+/* Returns CTL_OK, or an exit code after printing an error. */
 int lead_fit_open(struct lead *l)
 {
 	int ret;
@@ -182,9 +182,9 @@ void lead_fit_update(struct lead *l)
 }
 
 /*
- * Report the fitness while the service stops.  The leader keeps its rank, however long that takes:
- * after a hand-over, a shared disk could be mounted twice.  In a later term the node ranks lowest,
- * because it could not start the service.  That rank also makes the next holder wait.
+ * Report the fitness while the service stops.  The leader keeps its rank until the stop completes,
+ * because an early failover could mount a shared disk twice.  In a later term, the node reports the
+ * lowest rank, since it cannot start the service yet.  That also makes the next holder wait.
  */
 void lead_fit_stopping(struct lead *l)
 {

@@ -2,8 +2,8 @@
 /*
  * guard.c - the process that ends the service if the keeper is frozen, starved or killed.
  *
- * A new guard starts before each claim.  It has its memory locked, and runs before ordinary
- * processes.  It must never wait for the log or for a disk while the service runs.
+ * A new guard starts before each claim.  It locks its memory and runs at real-time priority.  It
+ * must never block on the log or a disk while the service runs.
  */
 #include "node.h"
 
@@ -42,7 +42,7 @@ static void guard_harden(void)
 	close(fd);
 }
 
-/* The keeper is dead.  The next keeper waits for the locks. */
+/* Clean up after a dead keeper.  The locks hold off the next keeper until that is done. */
 static void guard_clean(struct lead_node *node)
 {
 	const struct lead_address *a;
@@ -58,7 +58,7 @@ static void guard_clean(struct lead_node *node)
 	lead_release(node);
 }
 
-/* In a child of the keeper, whose pidfd is @keeper_fd. */
+/* The guard's main loop, in a child of the keeper.  @keeper_fd is the keeper's pidfd. */
 void lead_guard_run(struct lead_node node, int keeper_fd)
 {
 	struct pollfd p = { .fd = keeper_fd, .events = POLLIN };

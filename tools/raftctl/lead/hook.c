@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * hook.c - --post-up and --pre-down: commands that move something along with the service.
+ * hook.c - --post-up and --pre-down: commands that move other resources with the service.
  *
- * A hook runs only under the lease.  It has a control group of its own, which keeper and guard both
- * kill when the lease ends.  A transfer gives up the lease, so the fitness report holds transfers
- * until --pre-down has run.  The keeper never blocks on a hook, and the gate knows nothing of them.
+ * A hook runs only under the lease, in its own control group, which both the keeper and the guard
+ * kill when the lease ends.  A transfer gives up the lease, so the fitness report delays transfers
+ * until --pre-down has run.  The keeper never blocks on a hook, and hooks do not affect the gate.
  */
 #include "keeper.h"
 
@@ -14,12 +14,12 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define NO_LINK_MS	10000	/* a hook that keeps to the default --hook-timeout is never cut */
+#define NO_LINK_MS	10000	/* equals the default --hook-timeout, so never shortens it */
 #define RETRY_NS	(10 * RAFT_NS_PER_S)
-/* Less than the kernel holds a transfer, and than an address lasts without a renewal. */
+/* Shorter than both the kernel's limit for delaying a transfer and the address lifetime. */
 #define PRE_DOWN_MS_MAX	45000
 
-/* A unit has no HOME, where the tools of a cloud look for their credentials. */
+/* systemd sets no HOME for the unit, but cloud tools need it to find their credentials. */
 static void home_set(void)
 {
 	const struct passwd *user = getenv("HOME") ? NULL : getpwuid(getuid());
@@ -34,13 +34,13 @@ static void exec_hook(struct lead *l, const char *command)
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	home_set();
 	lead_process_set_token(l);
-	/* Join first: if the lease ends after this look, the kill cannot miss this process. */
+	/* Join the cgroup before checking the lease, so that a later kill cannot miss the hook. */
 	if (!lead_cgroup_join_hook(&l->node) && lead_look(&l->node) && lead_leased(&l->node))
 		lead_process_exec_shell(command);
 	_exit(LEAD_NOT_FOUND);
 }
 
-/* The time limit of the hook that runs.  Without a link, clients are waiting for the hand-over. */
+/* The running hook's timeout.  Shorten --pre-down if a link is down, since clients are waiting. */
 static uint32_t timeout_ms(const struct lead *l)
 {
 	uint32_t ms = l->hooks.timeout_ms;
@@ -120,7 +120,10 @@ void lead_hook_reset(struct lead *l)
 	l->hooks.down_failed = false;
 }
 
-/* Routes vanish with an address or a link.  A hook that restarts the link itself must not spin. */
+/*
+ * Rerun --post-up when an address or a link returns, because its routes are gone.  Delay the rerun
+ * if the hook is running: a hook that restarts the link would otherwise loop.
+ */
 static void repeat_after_return(struct lead *l)
 {
 	struct lead_hooks *h = &l->hooks;

@@ -15,7 +15,7 @@
 #define LEAD_FALL		3	/* the default of --fall */
 #define LEAD_CONFLICT_MAX	64	/* an IP address, a comma and a MAC address */
 #define LEAD_ANSWERS_MAX	4
-#define LEAD_PROBE_STEP_MS	1000	/* Linux delays a proxy's answer by up to 800 ms */
+#define LEAD_PROBE_STEP_MS	1000	/* Linux delays proxy ARP replies by up to 800 ms */
 
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
 #define LEAD_AGAIN		(-1)	/* the keeper goes on, as after a loss of leadership */
@@ -24,18 +24,18 @@
 
 /**
  * struct lead_check - the health check, see check.c
- * @command: for the shell; NULL without --check
+ * @command: the shell command of --check, or NULL
  * @start_ms: failures do not count for this long after a start, until the first success
  * @child: the check's process
  * @group: the process group of a check whose result has not been counted yet, or 0
  * @started_at: when the last check began
- * @polled_at: when the keeper last attended to the check
+ * @polled_at: time of the last lead_check_poll()
  * @grace_until: the end of @start_ms
  * @rise: consecutive passes that clear @failing
  * @fall: consecutive failures that set @failing
- * @failing: the verdict
+ * @failing: the service currently counts as unhealthy
  * @passed: a check has passed since lead_check_reset()
- * @streak: consecutive results that contradict the verdict
+ * @streak: consecutive results that contradict @failing
  */
 struct lead_check {
 	const char *command;
@@ -58,11 +58,11 @@ struct lead_check {
  * @down: the shell command of --pre-down, or NULL
  * @timeout_ms: a hook that takes longer has failed
  * @child: the process of the hook that is @running
- * @running: the option whose result has not been taken yet, or NULL
+ * @running: the option name of the hook whose result is outstanding, or NULL
  * @succeeded: the last hook was @up, and has succeeded
  * @up_failed: @up has failed under this claim, and has not succeeded since
  * @down_failed: @down has failed under this claim, and the service was not brought up again
- * @is_up: @up was begun, and @down was not begun since
+ * @is_up: @up has been started, and @down has not been started since
  * @started_at: when the running hook began
  * @retry_at: when to repeat @up, or 0
  */
@@ -117,10 +117,10 @@ struct lead_report {
  * struct lead_answers - the other machines that answer for one address
  * @link: the interface of the address
  * @asked: the interface can be probed
- * @gateway: a machine that answers for every address was left out
+ * @gateway: a machine that answers for every address was ignored
  * @n: the number of machines
  * @mac: their MAC addresses
- * @decoys: a bit for each decoy for which the machine has answered too
+ * @decoys: per machine, a bitmask of the decoy addresses for which it also answered
  */
 struct lead_answers {
 	struct lead_link link;
@@ -134,7 +134,7 @@ struct lead_answers {
 /**
  * struct lead_probe - the search for other holders, see probe.c and conflict.c
  * @step: the steps taken; 0 between probes
- * @answers: for each address
+ * @answers: the replies for each floating address
  * @due: the time of the next step
  * @streak: consecutive probes that contradict the report
  */
@@ -149,12 +149,12 @@ struct lead_probe {
  * struct lead_record - the history of the service on this node; it outlives the keeper
  * @starts: how often the service was started here
  * @pause_ms: as in struct lead_history
- * @failed_at: likewise
+ * @failed_at: as in struct lead_history
  * @token: the claim under which the service runs here, or 0; the log may have been compacted since
  * @term: the term of that claim
  * @restart_ms: as in struct lead_history; older keepers lack it
- * @traits: of the last keeper; likewise
- * @report: valid if its claim is @token
+ * @traits: the settings of the last keeper; older keepers lack this field too
+ * @report: the last state of the service; valid only if its claim equals @token
  * @had_room_at: the last index at which the log was seen to have room for commands
  */
 struct lead_record {
@@ -171,28 +171,28 @@ struct lead_record {
 
 /**
  * struct lead_log - the state built from all keepers' log entries ("lines"), see log.c
- * @fd: the device, for reading; does not wait
+ * @fd: the device, open for non-blocking reads
  * @buf: room for the longest record
- * @claim: index of the last claim that counts, 0 if none is known
- * @term: its term; if none is known, the highest term that a forgotten claim can have
+ * @claim: index of the last valid claim, 0 if none is known
+ * @term: the term of @claim; without one, the highest term that a compacted claim can have
  * @node: the node that made it
  * @boot: the boot ID of that node's machine
- * @wait_ms: how long another node must wait after it
+ * @wait_ms: the failover wait that @claim requires of other nodes
  * @gate_ms: the shorter wait if the service is only an address behind a gate, else 0
  * @claim_parts: lead_traits.parts of the keeper that made the claim
  * @stopping_node: the node that was last seen to be still stopping after the claim, or 0
  * @stopping_at: when that was, ns of CLOCK_MONOTONIC
  * @superseded_at: when a later leader was first seen, ns of CLOCK_MONOTONIC; 0 if none was
- * @released: the service has stopped since
- * @given_up: its stop began in the term of the claim, so no hand-over was the cause
- * @present: index of the last line of a leader that says that a keeper runs there, 0 if none
+ * @released: @claim has been released, so its service has stopped
+ * @given_up: the service began to stop in the term of @claim, so not because the leader changed
+ * @present: index of the last line that announced a keeper on the leader, 0 if none
  * @present_term: its term
  * @reports: that keeper reports its fitness to the kernel
  * @saw_work: that keeper has seen the service work
- * @traits: of that keeper
- * @report: of the last claim, even if that claim has been compacted
- * @foreign: index of the last command that is no keeper's line, 0 if there is none
- * @refused: this keeper's last line did not fit
+ * @traits: that keeper's settings
+ * @report: the latest report for the last claim, even if that claim has been compacted
+ * @foreign: index of the last command that was not written by a keeper, 0 if there is none
+ * @refused: this keeper's last proposal failed with ENOSPC
  */
 struct lead_log {
 	int fd;
@@ -220,11 +220,11 @@ struct lead_log {
 };
 
 /**
- * struct lead_turn - the wait for the service; times are ns of CLOCK_MONOTONIC
+ * struct lead_turn - the state of a keeper without a claim; times are CLOCK_MONOTONIC ns
  * @term: the last term in which this keeper has committed a "here" line
  * @here_at: when it did so
  * @idle_since: since when the leader has been unable to run the service; 0 if it is able
- * @patience_ms: after this time, the keeper asks for another leader; 0 until the wait begins
+ * @patience_ms: idle time before the keeper requests a leadership transfer; 0 until the wait begins
  */
 struct lead_turn {
 	uint64_t term;
@@ -237,7 +237,7 @@ struct lead_turn {
  * struct lead_contact - this node's contact with the group, see contact.c
  * @transferring: a transfer was under way when the holder last had its lease, or since
  * @lease_expired: the holder's lease ran out without a transfer, and no leader was heard since
- * @cut_off: this standby is cut off, or was until the last look
+ * @cut_off: this standby is partitioned from the group, or was until the last poll
  * @leaderless_since: since when it has known no leader, or 0
  * @leader_term: the term of the last leader that it knew
  */
@@ -256,14 +256,14 @@ enum lead_phase {
 	LEAD_PHASE_SERVING,
 	LEAD_PHASE_PRE_DOWN,
 	LEAD_PHASE_EXITING,	/* the command has been asked to exit */
-	LEAD_PHASE_KILLING,	/* until the last process is gone, which may be never */
+	LEAD_PHASE_KILLING,	/* until all processes exit; there is no time limit */
 };
 
 /**
  * struct lead_run - the progress of the service under one claim, see service.c
  * @phase: the state
- * @code: why the service stops: LEAD_AGAIN, CTL_FAILED or the command's exit code.  CTL_OK while
- *	the command follows the keeper's exit signal
+ * @code: why the service stops: LEAD_AGAIN, CTL_FAILED or the command's exit code.  CTL_OK
+ *	while waiting for the command to react to a forwarded exit signal
  * @since: when LEAD_PHASE_EXITING or LEAD_PHASE_KILLING began
  * @command_since: when the command was started; 0 before, and once @code has its exit code
  * @gather_at: the time of the next search for escaped processes
@@ -278,7 +278,7 @@ struct lead_run {
 
 /**
  * struct lead - a service and its group
- * @node: the part of which the guard has a copy
+ * @node: the state that the guard inherits
  * @features: RAFT_FEATURE_* of the loaded module
  * @command: the service's program and its arguments; NULL if the service is only addresses
  * @end_signal: the signal that asks the command to end
@@ -290,7 +290,7 @@ struct lead_run {
  * @events_fd: a netlink socket that reports changes of links and addresses
  * @tracked: the interfaces of --track-interface, followed by NULL
  * @no_link: an interface that the service needs and that is down, or NULL
- * @links_unknown: the last look at the interfaces has failed
+ * @links_unknown: the last query of the interfaces failed
  * @obstacle: why this keeper cannot claim the service, or NULL
  * @returned: an address or a link is back, so --post-up is due again
  * @gate_fd: the open device that holds the gate, or 0
@@ -298,9 +298,9 @@ struct lead_run {
  * @run: the state of the service on this node
  * @service: the command's process
  * @check: the health check
- * @hooks: the commands that run when the service comes and goes
+ * @hooks: the state of --post-up and --pre-down
  * @record: starts and failures
- * @preempt_ms: for how long links and check must have been good until a standby is fit
+ * @preempt_ms: how long the links and the check must be healthy before a standby becomes fit
  * @contact: whether this node was cut off
  * @history: past observations that affect the rank
  * @probe: the search for other holders
@@ -349,8 +349,8 @@ struct lead {
 };
 
 /*
- * The fencing token of the claim at log index @claim.  A restored group uses lost indexes again, so
- * it adds the date of the restore in microseconds.  Other groups add nothing, like older keepers.
+ * The fencing token of the claim at log index @claim.  A restored group reuses indexes, so add the
+ * time of the restore in microseconds.  Otherwise the token is the index, as in older keepers.
  */
 static inline unsigned long long lead_token(const struct lead *l, uint64_t claim)
 {
@@ -376,15 +376,15 @@ struct lead_setting {
 };
 
 /**
- * struct lead_options - the command line, besides its effect on struct lead
+ * struct lead_options - the command-line options that are not stored in struct lead
  * @group: the group's name, or NULL
  * @action: chosen by an option
  * @json: --json
  * @dashes: the command line has a "--"
  * @saved: --saved
  * @settings: the options that describe the service, as they were given
- * @n_settings: how many
- * @text: the saved file from which they were loaded, or NULL
+ * @n_settings: the number of @settings
+ * @text: the contents of the file from which @settings were loaded, or NULL
  */
 struct lead_options {
 	const char *group;
@@ -397,7 +397,7 @@ struct lead_options {
 	char *text;
 };
 
-/* Must the service stay as it is, because --pre-down has not finished? */
+/* Must a stop or a leadership transfer still wait for --pre-down? */
 static inline bool lead_awaits_pre_down(const struct lead *l)
 {
 	return l->hooks.down && (l->hooks.is_up || l->hooks.running);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lead.c - a service that runs on the node that leads, and on no other: the keeper.
+ * lead.c - raftctl lead: the keeper, which runs a service on the leader and nowhere else.
  *
  * The keeper runs on every node.  It waits until its node leads (turn.c), claims the service
  * in the log (log.c), and runs it until the leadership is lost (service.c).  This file has the
@@ -118,7 +118,7 @@ static int keeper_run(struct lead *l, const struct lead_options *opt)
 	lead_saved_note_running(l->node.name, NULL);
 	if (lead_exit_signal)
 		lead_record_forget_failures(&l->node.snap.st);
-	/* Without systemd, --disable comes before the keeper's end. */
+	/* Without systemd, --disable leaves the keeper running, so delete the record now. */
 	if (opt->saved && access(lead_saved_path(l->node.name), F_OK))
 		lead_record_delete(l->node.name, l->node.snap.st.node_id);
 	return signal_die(code);

@@ -2,14 +2,14 @@
 /*
  * lease.c - tracks the lease under which the service runs, and kills the service after it.
  *
- * While this node has a lease, a majority follows no other leader.
- * The next leader starts the service only after a wait that is longer than this lease and the
- * time to stop, lead_log_wait().  So all must be gone in @stop_ms after the lease:
+ * While this node has a lease, no other leader can be elected.  The next leader waits longer than
+ * the lease plus the stop timeout before it starts the service: see lead_log_wait().  So the
+ * service must be gone within @stop_ms after the lease ends.  In fractions of @stop_ms:
  *
  *	a quarter	the keeper asks the command to end; at once if another node leads
  *	half		keeper and guard kill all its processes
- *	the rest	is for the kernel, to end them
- *	the end		with --fence the kernel restarts the machine if something is left
+ *	the rest	the kernel tears the processes down
+ *	the end		with --fence, the kernel restarts the machine if anything remains
  */
 #include "node.h"
 
@@ -29,12 +29,12 @@ int lead_sleep(struct lead_node *node, int ms)
 
 	if (!ret || ret == -ETIMEDOUT || ret == -EINTR)
 		return 0;
-	/* The next call would fail at once, too. */
+	/* Sleep anyway, so that the caller does not spin on a persistent error. */
 	poll(NULL, 0, ms);
 	return ret;
 }
 
-/* Is this node the only one that votes?  Then no other can be elected. */
+/* Is this node the only voter?  Then no other node can be elected. */
 static bool votes_alone(const struct ctl_snapshot *s)
 {
 	const struct raft_ioc_peer *p;
@@ -46,7 +46,7 @@ static bool votes_alone(const struct ctl_snapshot *s)
 	return true;
 }
 
-/* Does this node lead with a lease?  The only voter needs none, and is given one in @snap. */
+/* Does this node lead with a lease?  A sole voter needs none, so fake a lease in @snap. */
 bool lead_has_lease(struct ctl_snapshot *snap)
 {
 	struct raft_ioc_status *st = &snap->st;
@@ -90,7 +90,7 @@ bool lead_look(struct lead_node *node)
  */
 void lead_enforce(struct lead_node *node)
 {
-	/* Read first: the keeper may make a new claim while the guard is here. */
+	/* Read the token first: the keeper may make a new claim while the guard runs this. */
 	uint64_t fence = node->lease->fence;
 	/* Expiry of the last lease whose processes have all exited. */
 	static uint64_t cleared;

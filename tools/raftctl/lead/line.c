@@ -13,7 +13,7 @@ uint32_t lead_line_timeout_ms(const struct lead_node *node)
 	return 2 * node->snap.st.election_timeout_ms + 1000;
 }
 
-/* Returns the line's index, a negative errno, or 0 if its term is not @term.  0 allows any term. */
+/* Returns the line's index, a negative errno, or 0 if @term is set and the entry's term differs. */
 int64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...)
 {
 	struct raft_ioc_propose result;
@@ -33,13 +33,13 @@ int64_t lead_line_propose(const struct lead_node *node, uint64_t term, const cha
 	return term && result.term != term ? 0 : result.index;
 }
 
-/* After a timeout the kernel goes on trying, and the next leader waits instead. */
+/* Ignore a timeout: the kernel keeps retrying, and without a release the next leader just waits. */
 void lead_line_release(const struct lead_node *node, uint64_t line)
 {
 	lead_line_propose(node, 0, "lead release line=%llu", (unsigned long long)line);
 }
 
-/* Say that the service has stopped on this node. */
+/* Propose a release, to tell the other nodes that the service has stopped here. */
 void lead_release(const struct lead_node *node)
 {
 	uint64_t line = node->lease->line;

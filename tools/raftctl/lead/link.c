@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define DEPTH_MAX	8	/* of stacked interfaces, as in the kernel */
+#define DEPTH_MAX	8	/* nesting limit for interfaces, as in the kernel */
 
 struct uplinks {
 	unsigned int bridge;
@@ -14,7 +14,7 @@ struct uplinks {
 	bool work;
 };
 
-/* A guest's port is a tap or a veth that was made after the bridge.  An older one is an uplink. */
+/* Count a bridge's uplinks.  A tap or veth that is newer than the bridge belongs to a guest. */
 static void count_port(const struct lead_link *port, void *arg)
 {
 	bool virtual = !strcmp(port->kind, "tun") || !strcmp(port->kind, "veth");
@@ -26,7 +26,7 @@ static void count_port(const struct lead_link *port, void *arg)
 	uplinks->work |= port->running && !port->blocked;
 }
 
-/* Guests keep a bridge running without its uplink, and so also a VLAN on that bridge. */
+/* Guest ports keep a bridge and its VLANs up after the uplink fails, so check the uplinks too. */
 static bool link_works(struct lead *l, struct lead_link link)
 {
 	struct uplinks uplinks = { };
@@ -92,7 +92,7 @@ int lead_link_open(struct lead *l)
 	return CTL_OK;
 }
 
-/* A link may have gone down and up between two looks, and lost its routes. */
+/* Note link-down events: a link that flaps between two polls may have lost its routes. */
 static void note_down(const struct lead_link *link, void *arg)
 {
 	struct lead_address *a;
@@ -114,7 +114,7 @@ bool lead_link_poll(struct lead *l, bool *announce)
 {
 	bool changed = l->events_fd && lead_netlink_events(l->events_fd, note_down, l);
 
-	/* A look that has failed for lack of memory is followed by no event. */
+	/* Retry a query that ran out of memory, because no event will trigger that. */
 	*announce = (changed || l->no_link || l->links_unknown) && look_at_all(l);
 	return changed;
 }

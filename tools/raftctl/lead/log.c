@@ -1,28 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * log.c - the lines by which the keepers of all nodes agree on where the service runs.
+ * log.c - the log entries ("lines") through which keepers agree on where the service runs.
  *
  *	lead here node=2 term=8				a keeper runs at the leader
  *	lead claim node=2 term=8 boot=3f0c.. wait=7700	it starts the service
  *	lead here node=2 claim=4711 term=8 up=1		it reports on the service
- *	lead release line=4711				all that began by that line has ended
+ *	lead release line=4711				that claim or "here" line has ended
  *
- * Older keepers ignore further words.  "fit=1" says that the keeper reports its fitness to the
- * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
- * wait that is then enough.  "set=" has the three numbers of struct lead_traits.  "up=0" says
- * that the service is starting until a report says otherwise, or with "stopping=1" that its stop
- * has begun.  A report begins like a "here" line, so that every module compacts it, but older
- * keepers cannot parse it and skip it.  "worked=1" says that the keeper has seen the service work.
+ * A line may have more fields, which older keepers ignore:
  *
- * The kernel knows how these lines begin, and compacts them: see "service record" in raft.h.
+ *	fit=1		the keeper reports its fitness to the kernel
+ *	gate=110	the service is only addresses behind a gate, so this shorter wait suffices
+ *	set=		the three numbers of struct lead_traits
+ *	up=0		the service is starting, until a report says otherwise
+ *	stopping=1	with up=0: the service has begun to stop
+ *	worked=1	the keeper has seen the service work
  *
- * All but a release count only if their record has the term that they name.  The kernel keeps a
- * proposal until some node leads, and late ones must mean nothing.  So in its term only the
- * leader can claim, and only the last claim matters: its node had waited for the ones before.
+ * A report has the prefix of a "here" line, so that every module version compacts it.  Older
+ * keepers cannot parse a report, and skip it.
  *
- * A release is true for ever, so it may come late.  It is believed only for the last claim.  If
- * that is not known, as after a snapshot, another leader waits as if a service had just lost its
- * node.
+ * The kernel recognizes these lines by prefix, and compacts them: see "service record" in raft.h.
+ *
+ * Except for a release, a line is valid only if its log entry has the term that the line names.
+ * The kernel holds a proposal until there is a leader, so a stale line can commit in a later term.
+ * This rule means that only the leader can claim.  Only the last claim matters, because its node
+ * has already waited out all earlier claims.
+ *
+ * A release never becomes stale, so it may commit in any term.  It ends the failover wait only if
+ * it names the last claim.  If the last claim is unknown, as after a snapshot, a new leader waits
+ * as if the holder had just failed.
  */
 #include "keeper.h"
 
@@ -39,8 +45,8 @@
 #define MARGIN_MS	1000
 
 /*
- * A lease counts for at most so long after it was last seen, for a leader may give it up early.
- * The next leader relies on this if it does not know the election time-out of this node.
+ * Trust a lease for at most this long after reading it, because a leader may give it up early.  The
+ * next leader relies on this cap if it does not know this node's election timeout.
  */
 #define LEASE_MS_MAX	1000
 
@@ -54,7 +60,7 @@ static struct lead_traits traits_parse(const char *text)
 	return (struct lead_traits) { };
 }
 
-/* Returns false if @text is no report. */
+/* Parse a report line into @log.  Returns false if @text is not a report. */
 static bool report_take(struct lead_log *log, const char *text, uint64_t record_term)
 {
 	struct lead_report report = { };
@@ -145,7 +151,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 }
 
 /**
- * lead_log_read() - take the lines that were added to the log
+ * lead_log_read() - process the new lines in the log
  * @l: the service
  *
  * Return: 0 or a negative errno.
@@ -172,7 +178,7 @@ int lead_log_read(struct lead *l)
  * @l: the service
  * @group: name of the group, NULL for the only one
  *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
+ * Return: CTL_OK, or an exit code after printing an error.
  */
 int lead_log_open(struct lead *l, const char *group)
 {
@@ -188,7 +194,7 @@ int lead_log_open(struct lead *l, const char *group)
 	return ret ? ctl_fail(RAFT_OP_READ, ret, group, NULL) : CTL_OK;
 }
 
-/* The keeper is about to wait for a commit, and its fitness report must not expire meanwhile. */
+/* Extend the fitness report, so that it does not expire while the keeper waits for a commit. */
 static void extend_report(const struct lead *l)
 {
 	lead_fit_report(l, lead_line_timeout_ms(&l->node));
@@ -204,7 +210,7 @@ static uint64_t line_note(struct lead *l, int64_t result)
 	return result;
 }
 
-/* The words that describe this keeper.  The longest claim still fits into LEAD_LINE_MAX. */
+/* Format the optional fields of a line.  The longest claim still fits into LEAD_LINE_MAX. */
 static const char *own_words(const struct lead *l, const char *more)
 {
 	const struct lead_traits *t = &l->record.traits;
@@ -222,7 +228,7 @@ static const char *own_words(const struct lead *l, const char *more)
  *
  * The line commits in this leader's term, so all valid claims of other nodes precede it.
  *
- * Return: index of the line, 0 if this node does not lead any more.
+ * Return: the index of the line, or 0 on failure, such as a loss of leadership.
  */
 uint64_t lead_log_here(struct lead *l)
 {
@@ -236,17 +242,17 @@ uint64_t lead_log_here(struct lead *l)
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
 
-/* How long others wait after a claim of this node, or of one with leases of @lease_ms. */
+/* The failover wait: the election timeout or a longer @lease_ms, plus the time to stop. */
 static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 {
 	uint64_t ms = (uint64_t)MAX(l->node.snap.st.election_timeout_ms, lease_ms) +
 		      l->node.stop_ms + MARGIN_MS;
 
-	/* The kernel lets a clock run up to 10 % too fast while it is corrected. */
+	/* Add 10%, because the kernel may run the clock that much faster while slewing it. */
 	return ms + ms / 10;
 }
 
-/* The same for addresses behind a gate, which need no time to stop. */
+/* The failover wait for addresses behind a gate, which need no time to stop. */
 static uint32_t gate_wait(const struct lead *l)
 {
 	uint32_t ms = l->node.snap.st.election_timeout_ms;
@@ -256,10 +262,10 @@ static uint32_t gate_wait(const struct lead *l)
 
 /**
  * lead_log_claim() - claim the service for this node
- * @l: the service; this node leads, and has waited
+ * @l: the service; this node leads, and its failover wait is over
  * @up: the service needs no report to count as running
  *
- * Return: index of the claim, which is the token; 0 if it does not count.
+ * Return: the index of the claim (its token), or 0 if it failed or committed in another term.
  */
 uint64_t lead_log_claim(struct lead *l, bool up)
 {
@@ -310,9 +316,10 @@ static bool claimed_here(const struct lead *l)
 }
 
 /*
- * Release the claim of an earlier keeper of this node, after all that it left has been ended.  This
- * keeper may have been given other addresses, so it relies on the kernel to have deleted them.
- * The lock proves that keeper dead only if it used the same /run/raft, which its record shows.
+ * Release the claim of this node's previous keeper, after cleaning up its service.  That keeper may
+ * have had different addresses, so rely on the kernel's gate to have deleted them.  Holding the
+ * lock proves that the previous keeper is dead only if it used the same /run/raft, so check that
+ * the record there has the claim's token.
  */
 void lead_log_release_orphan(struct lead *l)
 {
@@ -323,8 +330,8 @@ void lead_log_release_orphan(struct lead *l)
 }
 
 /*
- * Start the wait if the status shows a leader that came after the last claim.  The first such
- * election bounds the old lease, so later elections and gaps in the new lease do not restart it.
+ * Start the failover wait on seeing a leader that was elected after the last claim.  The first such
+ * election bounds the old lease, so later elections and lease lapses do not restart the wait.
  */
 void lead_log_note_leader(struct lead *l)
 {
@@ -336,13 +343,13 @@ void lead_log_note_leader(struct lead *l)
 		log->superseded_at = raft_clock_ns();
 }
 
-/* Have all lines of the leader's term been compacted, if there were any? */
+/* Could compaction have dropped all lines of the current term? */
 bool lead_log_term_compacted(const struct lead *l)
 {
 	return !l->log.claim && !l->log.present && l->log.term == l->node.snap.st.term;
 }
 
-/* Is a keeper working on the leader?  Of an older keeper, only its lines in the log are known. */
+/* Does the leader have a live keeper?  Older keepers report no fitness, so trust their lines. */
 bool lead_log_leader_attended(const struct lead *l)
 {
 	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, l->node.snap.st.leader);
@@ -384,10 +391,10 @@ enum lead_holder lead_log_holder(const struct lead *l)
  * lead_log_wait() - how long must this node wait until it may claim the service?
  * @l: the service; this node leads and has committed its "here" line
  *
- * The service of a node that is gone runs on for a while.  There is nothing to wait for if that
- * node has said that it stopped, or if it was this machine: its keeper has ended the service.
+ * An unreachable holder may keep running the service for a while.  No wait is needed if the holder
+ * has released its claim, or if the holder was this node, whose keeper has stopped the service.
  *
- * Return: ms since lead_log.superseded_at.
+ * Return: the wait in ms, counted from lead_log.superseded_at.
  */
 uint32_t lead_log_wait(const struct lead *l)
 {

@@ -12,7 +12,7 @@
 static const char *group_name;
 static char told[LEAD_TEXT_MAX];	/* the last message of lead_tell() */
 
-/* All messages begin with @group, which is borrowed. */
+/* Set the prefix of all messages.  @group is not copied. */
 void lead_message_open(const char *group)
 {
 	group_name = group;
@@ -65,7 +65,7 @@ void lead_tell(const char *fmt, ...)
 
 /**
  * lead_explain() - say why the kernel refused
- * @op: what was attempted
+ * @op: the operation that failed
  * @error: negative errno
  */
 void lead_explain(enum raft_ioc_op op, int error)

@@ -22,7 +22,7 @@
 
 #define DUMP_TRIES	10
 #define LIFETIME_S	60
-/* The machine's own routes to the address's network stay separate, and take precedence. */
+/* A high metric, so that the machine's own routes to the network stay separate and preferred. */
 #define ROUTE_METRIC	65535
 
 struct request {
@@ -341,7 +341,7 @@ int lead_netlink_link(unsigned int ifindex, struct lead_link *link)
 	return request_send(&r, link_parse, &query);
 }
 
-/* Call @fn at least once for each port of @bridge, or each link if 0.  It must make no request. */
+/* Call @fn at least once per port of @bridge (0: per link).  @fn must not send netlink requests. */
 int lead_netlink_links(unsigned int bridge, lead_link_fn fn, void *arg)
 {
 	struct link_query query = { fn, arg };

@@ -6,8 +6,7 @@
  * (guard.c) kills it if the keeper is late.  Each has its own struct lead_node, and asks the kernel
  * by itself.  They share only struct lead_lease.  The guard uses nothing but this header.
  *
- * Times in ns are of CLOCK_BOOTTIME, unless a comment says otherwise: a machine that slept has
- * lost its lease.
+ * Unless noted, times in ns use CLOCK_BOOTTIME, because a lease also expires during suspend.
  */
 #ifndef _RAFTCTL_NODE_H
 #define _RAFTCTL_NODE_H
@@ -28,13 +27,13 @@
 /**
  * struct lead_lease - the lease under which this node runs the service, in shared memory
  * @term: the service may run while this node leads in this term; 0: nothing runs
- * @until: no other node leads before then, as far as is known
- * @line: index of the last line of this node in the log that is to be released once nothing
- *	runs here, 0 if there is none
+ * @until: the latest known expiry of the lease
+ * @line: index of this node's last line, to be released once the service has stopped; 0 if none
  * @longest_ms: cap on the lease duration; other nodes base their failover wait on it
  * @lost: the lease ended before the command, which was killed or not even started
- * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
- *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
+ * @adding: the keeper is adding addresses.  It sets @adding before reading @lost, and the
+ *	guard sets @lost before reading @adding, so no address is added after the guard disarms the
+ *	fence
  * @fence: token with which the fence was armed last, 0 without --fence
  */
 struct lead_lease {
@@ -78,11 +77,11 @@ struct lead_link {
  * @family: AF_INET or AF_INET6
  * @addr: in network byte order
  * @prefix: the prefix length
- * @interface: where it is added
+ * @interface: the name of the interface that gets the address
  * @text: the option's argument, for messages
  * @ifindex: the interface for which the gate was installed
  * @lock: a locked file that keeps other services from using the address
- * @link: the interface at the last look
+ * @link: the state of the interface at the last poll
  * @failures: consecutive renewals at which the route or the announcement failed
  */
 struct lead_address {
@@ -118,9 +117,9 @@ static inline bool lead_address_matches(const struct lead_address *a, const uint
  * @foreign: the machine has the address, and no keeper has added it
  * @routed: one of the interface's own addresses provides a route to the address's network
  * @has_own: the interface has a global address of the machine itself
- * @ahead: the address is listed before all of those, so IPv4 prefers it as a source
+ * @ahead: the address precedes the interface's own addresses, so IPv4 prefers it as a source
  * @in_network: the network of one of the interface's own addresses contains the address
- * @elsewhere: another interface for which that is true, or 0
+ * @elsewhere: index of another interface whose network contains the address, or 0
  */
 struct lead_survey {
 	uint8_t prefix;
@@ -144,17 +143,17 @@ struct lead_child {
 
 /**
  * struct lead_node - this node, and the resources that the service has on its machine
- * @name: of the group
+ * @name: the group's name
  * @fd: the device, attached
- * @snap: the group at the last lead_look()
+ * @snap: the group's status at the last lead_look()
  * @lease: shared by keeper and guard
  * @stop_ms: the service is gone within this time after the lease has ended
  * @has_command: the service has a program
  * @has_hooks: it has --post-up or --pre-down
  * @lock: a locked file that excludes other keepers of this node
- * @cgroup: folder of the control group in which the service runs
+ * @cgroup: directory of the service's control group
  * @addresses: the floating addresses
- * @n_addresses: how many
+ * @n_addresses: the number of @addresses
  * @keeper: the keeper's process; 0 if its descendants cannot be found
  * @guard: the guard's process
  */

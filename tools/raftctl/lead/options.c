@@ -113,7 +113,7 @@ static int hook_timeout_parse(struct lead *l, const char *text)
 	return CTL_OK;
 }
 
-/* Take an option that describes the service.  For any other, fail without a message. */
+/* Parse an option that describes the service.  Any other option fails without a message. */
 static int setting_parse(struct lead *l, int c, const char *text)
 {
 	switch (c) {
@@ -160,7 +160,7 @@ static int setting_take(struct lead *l, struct lead_options *opt, int c, const c
 	return CTL_OK;
 }
 
-/* Take a setting by its option's full name.  @value is borrowed.  Returns an exit code. */
+/* Apply a setting by its long option name.  @value is not copied.  Returns an exit code. */
 int lead_option_set(struct lead *l, struct lead_options *opt, const char *name, const char *value)
 {
 	const struct option *o;

@@ -2,7 +2,7 @@
 /*
  * pgrep.c - warns if a "pgrep -f" or "pkill -f" in a check or a hook would find the keeper itself.
  *
- * Only the shell knows what a command will do, so this is a guess, and refuses nothing.
+ * The shell syntax is parsed only heuristically, so a match is a warning, never an error.
  */
 #include "keeper.h"
 

@@ -10,7 +10,10 @@
 
 #include <sys/param.h>
 
-/* Without a claim, a state machine's report of its fitness could pass for a keeper's. */
+/*
+ * Could @p be the last holder?  If the claim is unknown and the group has a state machine, assume
+ * not: the state machine's fitness report could be mistaken for a keeper's.
+ */
 static bool may_have_held(const struct lead *l, const struct raft_ioc_peer *p)
 {
 	if (l->log.claim)
@@ -20,7 +23,7 @@ static bool may_have_held(const struct lead *l, const struct raft_ioc_peer *p)
 
 /*
  * Returns the node that reports that its unfenced program is still stopping, or 0.  Only the leader
- * learns the others' ranks, so a follower takes any unfit last holder for a stopping one.
+ * learns the others' ranks, so a follower assumes that an unfit last holder is stopping.
  */
 uint32_t lead_predecessor_stopping(const struct lead *l)
 {
@@ -50,8 +53,8 @@ void lead_predecessor_observe(struct lead *l)
 }
 
 /*
- * Returns the node whose stop this leader should wait for, or 0.  A report outlasts a silence of
- * one election timeout, and a new leader gets as long to hear that node for the first time.
+ * Returns the node whose stop this leader should wait for, or 0.  If that node falls silent, its
+ * report stays valid for one election timeout.  A new leader waits equally long for first contact.
  */
 uint32_t lead_predecessor_awaited(const struct lead *l, const struct lead_turn *t)
 {

@@ -32,7 +32,7 @@ static void signal_take(int sig, siginfo_t *info, void *context)
 		lead_exit_signal = sig;
 }
 
-/* A signal that nohup(1) has the keeper ignore stays ignored. */
+/* Install the handlers.  Ignored signals stay ignored, as nohup(1) expects. */
 static void signals_take(void)
 {
 	/* No SA_RESTART: a signal must interrupt blocking calls. */
@@ -62,7 +62,7 @@ void lead_process_forward_signals(const struct lead *l)
 {
 	int sig, signals = __atomic_exchange_n(&passed, 0, __ATOMIC_RELAXED);
 
-	/* --pre-down comes before the signal that ends the command. */
+	/* Hold back the exit signal until --pre-down has finished. */
 	if (lead_exit_signal && lead_awaits_pre_down(l)) {
 		__atomic_fetch_or(&passed, signals, __ATOMIC_RELAXED);
 		return;

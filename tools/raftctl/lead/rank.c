@@ -2,12 +2,12 @@
 /*
  * rank.c - ranks this node by how close it is to serving.  The kernel chooses the holder.
  *
- * Only a start shows whether a hook or a program works.  So a node that has not been tried ranks
- * above a failing holder, and a node that has been tried ranks below it.  A fault that all nodes
- * have therefore moves the service once to each node.  Further tries come ever more rarely.
+ * The only test of a hook or a program is to start it.  So an untried node ranks above a failing
+ * holder, and a node that has already failed ranks below it.  A fault that all nodes share thus
+ * moves the service to each node once.  Further attempts back off.
  *
- * Every move writes to the log, which the kernel does not compact if it has other commands than the
- * keepers'.  Repeated moves and restarts then slow down, so that they never fill the log.
+ * Every failover writes to the log, which the kernel does not compact if it also holds other
+ * programs' commands.  Repeated failovers and restarts are then throttled, so they never fill it.
  */
 #include "rank.h"
 
@@ -18,17 +18,17 @@
 #define FIRST_PAUSE_MS		10000
 #define LONGEST_PAUSE_MS	300000
 #define DAY_MS			(24 * 3600 * 1000ULL)
-#define PAUSE_PER_START		10	/* the least ratio of a pause to the failed start */
+#define PAUSE_PER_START		10	/* minimum pause, in durations of the failed start */
 #define FIRST_RESTART_MS	1000
 #define LONGEST_RESTART_MS	30000
-#define WORKED_MS		10000	/* a service that has run for so long has worked */
+#define WORKED_MS		10000	/* uptime after which a service counts as working */
 #define SETTLED_MS		240000
-#define YIELD_MS		10000	/* for a standby that has waited longer to take its turn */
+#define YIELD_MS		10000	/* head start for standbys that have waited longer */
 #define FIRST_UNPROVEN_MS	240000
 #define UNPROVEN_GROWTH		4
 #define RESTARTS_PER_TRY	10	/* a standby waits this many times as long as the holder */
 #define WEEK_MS			(7 * DAY_MS)
-#define LOG_BYTES_PER_START	32768	/* with the elections around it, in blocks of 4 KiB */
+#define LOG_BYTES_PER_START	32768	/* includes the related elections, with 4 KiB blocks */
 #define SCARCE_STARTS		16
 #define LAST_STARTS		8
 
@@ -38,8 +38,8 @@ static bool within(const struct lead_facts *f, uint64_t since, uint64_t ms)
 }
 
 /*
- * The least time between repeated writes to a nearly full log; 0 for any other log.  It doubles
- * with each start's worth of room that is used, until it outlasts the fault that causes the writes.
+ * The minimum interval between repeated writes to a nearly full log; 0 for any other log.  It
+ * doubles with every LOG_BYTES_PER_START used, until it outlasts the fault that causes the writes.
  */
 uint64_t lead_scarce_delay_ms(uint64_t log_room)
 {
@@ -48,7 +48,7 @@ uint64_t lead_scarce_delay_ms(uint64_t log_room)
 	return starts < SCARCE_STARTS ? 1000ULL << (SCARCE_STARTS - starts) : 0;
 }
 
-/* However full the log is, the first faults are not delayed, nor one after a long enough run. */
+/* Throttle only repeated faults: not the first ones, nor one that follows a long enough run. */
 static uint64_t repeat_delay_ms(const struct lead_history *h, const struct lead_facts *f)
 {
 	uint64_t ms = lead_scarce_delay_ms(f->log_room);
@@ -57,7 +57,7 @@ static uint64_t repeat_delay_ms(const struct lead_history *h, const struct lead_
 	return repeated && h->run_ms < ms ? ms : 0;
 }
 
-/* Restarts slow down until the room that is left would last for a week. */
+/* Cap the restart delay at the value that makes the remaining log space last a week. */
 static uint64_t longest_restart_ms(const struct lead_facts *f)
 {
 	return MAX(WEEK_MS * f->n_nodes / (f->log_room / LOG_BYTES_PER_START + 1),
@@ -151,7 +151,10 @@ static bool works(const struct lead_history *h, const struct lead_facts *f)
 	return !within(f, h->running_since, WORKED_MS);
 }
 
-/* An address may answer although its hook has always had a wrong exit status. */
+/*
+ * The delay before a standby retries.  Back off further if the hook of an address-only service has
+ * never succeeded: the address may work, and only the hook's exit status be wrong.
+ */
 static uint64_t retry_ms(const struct lead_history *h, const struct lead_facts *f)
 {
 	if (f->has_address && !f->has_command && !h->has_worked && !f->leader_saw_work)
@@ -159,7 +162,7 @@ static uint64_t retry_ms(const struct lead_history *h, const struct lead_facts *
 	return MIN(RESTARTS_PER_TRY * h->restart_ms, LONGEST_PAUSE_MS);
 }
 
-/* The fault of a standby may have passed, while the holder's is permanent. */
+/* Retry a failed standby eventually: its fault may have cleared while the holder's persists. */
 static bool retry_is_due(const struct lead_history *h, const struct lead_facts *f)
 {
 	/* A preferred node would interrupt a start that may yet succeed. */
@@ -242,8 +245,8 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 
 /*
  * A preferred node takes the service back after its pause.  If the service cannot start there, each
- * try interrupts a working service, so that pause grows much further.  A fault that all nodes share
- * is different: the previous holder has failed too, or its service had not run much longer.
+ * attempt interrupts a working service, so the pause may grow to a day.  The normal cap applies if
+ * the previous holder also failed or did not run much longer, which suggests a shared fault.
  */
 static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 {
@@ -254,7 +257,7 @@ static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 	return MIN(ms, h->tried && h->pause_ms && interrupted ? DAY_MS : LONGEST_PAUSE_MS);
 }
 
-/* A fault doubles both delays, unless they expired long before the last start or fault. */
+/* A fault doubles the pause and the restart delay, or resets them if they expired long ago. */
 void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 			  enum lead_ending ending)
 {

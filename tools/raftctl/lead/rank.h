@@ -15,14 +15,14 @@
  */
 enum lead_rank {
 	LEAD_LAST = 0,
-	LEAD_WAITING = 1,	/* it may not start the service */
+	LEAD_WAITING = 1,	/* the node may not start the service */
 	LEAD_NO_LINK = 2,
-	LEAD_SICK_TRIED = 6,	/* as the three below, but the check fails too */
+	LEAD_SICK_TRIED = 6,	/* SICK: as TRIED, FAILING or FIT, but the check fails */
 	LEAD_SICK_FAILING = 7,
 	LEAD_SICK = 8,
 	LEAD_TRIED = 9,		/* a standby on which the service has failed during this outage */
 	LEAD_FAILING = 10,	/* the holder, which retries the service in place */
-	LEAD_PAUSING = 11,	/* it could serve, but leaves the service to a fit node */
+	LEAD_PAUSING = 11,	/* could serve, but defers to a fit node */
 	LEAD_FIT = 16,
 };
 
@@ -57,7 +57,7 @@ enum lead_holder {
 /* Why a service has stopped. */
 enum lead_ending {
 	LEAD_ENDED,
-	LEAD_LEFT_UNFIT,	/* the fault does not keep another start from succeeding */
+	LEAD_LEFT_UNFIT,	/* a fault that does not prevent the next start */
 	LEAD_FAILED,		/* only another start shows whether the fault is gone */
 };
 
@@ -110,11 +110,11 @@ struct lead_facts {
 /**
  * struct lead_history - a keeper's memory of earlier facts; times are in ns
  * @failed_at: when this node last lost the service through a fault
- * @pause_ms: for how long after @failed_at it leaves the service to a fit node
- * @restart_ms: for how long after @failed_at it may not start the service
+ * @pause_ms: how long after @failed_at this node defers to a fit node
+ * @restart_ms: how long after @failed_at this node may not start the service
  * @tried: the last start here has failed, and the service has not worked anywhere since
  * @has_worked: this keeper has seen the service work on some node
- * @unproven_ms: the wait for another try of an address whose hook has not been seen to work
+ * @unproven_ms: the retry delay for an address-only service whose hook has never been seen to work
  * @claim: the last claim that was seen in force
  * @starts_elsewhere: the starts on other nodes since the service last stopped here
  * @others_tried: @starts_elsewhere has reached the number of other keepers
@@ -122,8 +122,8 @@ struct lead_facts {
  * @interrupted_ms: @run_ms of the last other holder; 0 if its service ended through a fault
  * @start_ms: for how long the last start here was pending; 0 if it has succeeded
  * @serves_since: since when the service has been on this node
- * @no_link: as in the previous facts
- * @sick: likewise
+ * @no_link: the previous value of lead_facts.no_link
+ * @sick: the previous value of lead_facts.sick
  * @good_since: since when the links, the contact with the group and the check have been good
  * @running_since: since when the service has been running, on any node
  * @idle_since: since when no other node has been starting or running it

@@ -47,7 +47,7 @@ void lead_record_write(const struct raft_ioc_status *st, const struct lead_recor
 	close(fd);
 }
 
-/* An operator has stopped the keeper or changed its settings, and may have repaired the node. */
+/* Reset the backoff: an operator who stops or reconfigures the keeper may have fixed the fault. */
 void lead_record_forget_failures(const struct raft_ioc_status *st)
 {
 	struct lead_record record;

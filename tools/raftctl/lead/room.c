@@ -4,7 +4,7 @@
  *
  * With RAFT_FEATURE_LOG_RESERVE, the lines may use three quarters of the reserve of a full log.
  * The status does not say how much of the reserve is left, so count a whole block for each entry
- * since the log last had room.  That estimate only slows moves down.  Only ENOSPC prevents a start.
+ * since the log last had room.  The estimate just throttles moves; only ENOSPC prevents a start.
  */
 #include "keeper.h"
 

@@ -113,7 +113,7 @@ static int argument_add(struct lead *l, char *word)
 
 	while (l->command && l->command[n])
 		n++;
-	/* Later words may end with a blank on purpose. */
+	/* Trim only the program name: trailing blanks in arguments may be intentional. */
 	if (!n && access(word, F_OK))
 		trim_end(word);
 	l->command = reallocarray(l->command, n + 2, sizeof(*l->command));
@@ -143,7 +143,7 @@ static int line_parse(struct lead *l, struct lead_options *opt, char *line)
 	return lead_option_set(l, opt, name, line);
 }
 
-/* Take the options that are saved for @opt->group.  Returns an exit code. */
+/* Load the saved options of @opt->group.  Returns an exit code. */
 int lead_saved_load(struct lead *l, struct lead_options *opt)
 {
 	const char *path = lead_saved_path(opt->group);
@@ -194,7 +194,7 @@ static int command_write(FILE *out, char **command)
 	return code;
 }
 
-/* Make the allocated @text of the file.  Returns an exit code. */
+/* Format the file's contents into @text, which the caller frees.  Returns an exit code. */
 int lead_saved_format(const struct lead *l, const struct lead_options *opt, char **text)
 {
 	int code = CTL_OK;

@@ -17,7 +17,7 @@
 /* Searching /proc is costly, and processes mostly leave the control group as they start. */
 #define GATHER_NS_MAX	(5 * RAFT_NS_PER_S)
 
-/* Look again: does this node have a lease in the term of its claim? */
+/* Refresh the status, and check that this node has a lease in the term of its claim. */
 static bool lease_holds(struct lead *l)
 {
 	return lead_look(&l->node) && l->node.snap.st.term == l->node.lease->term;
@@ -153,7 +153,7 @@ static void await_pre_down(struct lead *l)
 	if (l->hooks.running)
 		return;
 	l->hooks.is_up = false;
-	/* Without a code, the command gets the keeper's own exit signal. */
+	/* If run.code is 0, the keeper's own exit signal is forwarded instead. */
 	if (l->service.pid && l->run.code) {
 		kill(l->service.pid, l->end_signal);
 		kill(l->service.pid, SIGCONT);
@@ -162,14 +162,14 @@ static void await_pre_down(struct lead *l)
 	l->run.since = lead_clock();
 }
 
-/* A failed command is killed after half of --stop, and any other once the lease is lost. */
+/* Kill a failed command after half of --stop.  Kill any command once the lease is lost. */
 static void await_exit(struct lead *l)
 {
 	struct lead_run *run = &l->run;
 	bool overdue = run->code == CTL_FAILED &&
 		       lead_clock() >= run->since + l->node.stop_ms / 2 * RAFT_NS_PER_MS;
 
-	/* command_watch() has yet to take the exit code. */
+	/* Wait until command_watch() has collected the exit code. */
 	if (!run->code && run->command_since)
 		return;
 	if (l->service.pid && !l->node.lease->lost && !overdue)
@@ -224,11 +224,13 @@ static int service_end(struct lead *l)
 	l->run.phase = LEAD_PHASE_STANDBY;
 	lead_fit_stopped(l, service_ending(l, code));
 	lead_state(l, "the service has stopped");
-	/* The release blocks in a partition, which must not end with this node still fit. */
+	/* Report unfitness first: the release blocks in a partition, which may heal meanwhile. */
 	if (l->contact.lease_expired)
 		lead_fit_update(l);
 	lead_log_release(l);
-	/* A guard that has stalled in mid-kill would hit the service of the next claim. */
+	/*
+	 * Replace the guard: if it stalled while killing, it could kill the next claim's service.
+	 */
 	lead_process_unguard(l);
 	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;
 }
@@ -259,13 +261,13 @@ void lead_service_start(struct lead *l, uint64_t token)
 		lead_report_state(l);
 }
 
-/* If the command has exited during this turn, no SIGCHLD would end the sleep. */
+/* Skip the sleep if the command has already exited, because no SIGCHLD would interrupt it. */
 static void service_sleep(struct lead *l, int ms)
 {
 	bool watches = l->run.phase == LEAD_PHASE_SERVING || l->run.phase == LEAD_PHASE_EXITING;
 	uint64_t lease_ns = l->node.snap.st.lease_left_ns;
 
-	/* In a later term, an expired lease could not be told from a transfer. */
+	/* Wake up when the lease expires.  Once the term changes, expiry looks like a transfer. */
 	if (lease_ns)
 		ms = MIN((uint64_t)ms, lease_ns / RAFT_NS_PER_MS + 1);
 	lead_process_reap(l);

@@ -2,8 +2,8 @@
 /*
  * status.c - where the service runs, for "raftctl lead --status" and "raftctl metrics".
  *
- * The log only has the last claim.  That claim describes the present if its node still leads in the
- * same term and still has a keeper.
+ * The log shows only the last claim.  That claim is current if its node still leads in the same
+ * term and still has a keeper.
  */
 #include "keeper.h"
 
@@ -17,8 +17,8 @@ struct verdict {
 };
 
 /*
- * A snapshot may have replaced the claim, and a full log may lack the last report.  The holder has
- * both on record, and other nodes may still have a report.
+ * Recover a compacted claim, or a report that did not fit into a full log.  The holder has both in
+ * its record file.  Other nodes can derive the claim from a report that is still in the log.
  */
 static void recall_claim(struct lead *l)
 {
@@ -31,7 +31,7 @@ static void recall_claim(struct lead *l)
 			own->report = (struct lead_report) {
 				own->token, own->term, l->node.snap.st.node_id, .up = true
 			};
-		/* The record is the older of the two if the keeper has failed to write it. */
+		/* The record file is stale if the keeper failed to write it. */
 		if (log->report.claim == own->token && log->report.stopping)
 			own->report = log->report;
 		if (!log->claim || !log->released)
@@ -51,7 +51,7 @@ static void recall_claim(struct lead *l)
 	}
 }
 
-/* A release does not fit into a full log either, so there a claim may outlast its service. */
+/* A full log also refuses releases, so an unreleased claim does not prove that the service runs. */
 static bool holds_claim(const struct lead *l, const struct raft_ioc_peer *leader)
 {
 	struct lead_record record;

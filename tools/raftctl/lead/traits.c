@@ -2,8 +2,8 @@
 /*
  * traits.c - compares this node's settings with those of the leader's keeper.
  *
- * The leader's lines in the log have a digest of its settings.  Commands may contain secrets, and
- * may differ between machines, as interfaces do.  So only the presence of a command counts.
+ * The leader's lines carry a digest of its settings.  Interfaces and commands may differ between
+ * machines, and commands may contain secrets, so the digest records only which commands are set.
  */
 #include "keeper.h"
 

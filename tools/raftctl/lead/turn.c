@@ -14,7 +14,10 @@
 /* The longest wait for a program that is reported as stopping; the default of systemctl stop. */
 #define STOP_WAIT_S	90
 
-/* After a compaction only the leader's fitness shows its keeper, unless a state machine reports. */
+/*
+ * After a compaction, infer the keeper from the leader's fitness report.  That does not work with a
+ * state machine, which may report fitness too.
+ */
 static bool leader_has_keeper(const struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
@@ -25,7 +28,10 @@ static bool leader_has_keeper(const struct lead *l)
 	return lead_log_leader_attended(l);
 }
 
-/* Any new leader would spend more of a full log, which may just have refused the leader's line. */
+/*
+ * May this follower request the leadership?  Not from an unfit leader if the log is full: the log
+ * may just have refused that leader's line, and an election would use up more space.
+ */
 static bool may_ask_for_lead(const struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
@@ -185,7 +191,9 @@ static int await_lease(struct lead *l, struct lead_turn *t)
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	int ret, ms = lead_tick(&l->node);
 
-	/* A new leader gets its lease with the first heartbeat, and no event tells of that. */
+	/*
+	 * Poll faster: no event signals the lease that a new leader gets from its first heartbeat.
+	 */
 	if (st->role == RAFT_ROLE_LEADER)
 		ms = MIN(ms, (int)st->heartbeat_ms / 4 + 1);
 	else

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * validate.c - refuses a service that would fail only when this node is needed.
+ * validate.c - rejects at startup the settings that would otherwise fail only during a failover.
  */
 #include "keeper.h"
 
@@ -47,7 +47,9 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 		ctl_warn("%s: there is no such command", *l->command);
 		return LEAD_NOT_FOUND;
 	}
-	/* A saved name is no typo, and its interface may appear later, as a tunnel does. */
+	/*
+	 * Saved names were checked by --enable, and an interface such as a tunnel may appear later.
+	 */
 	for (name = l->tracked; *name && !opt->saved; name++)
 		if (!if_nametoindex(*name))
 			return ctl_usage("--track-interface: there is no interface \"%s\" here",
@@ -122,7 +124,7 @@ static bool has_witness(const struct ctl_snapshot *snap)
 	return false;
 }
 
-/* Return: CTL_OK, or the exit code of a failure that has been explained. */
+/* Return: CTL_OK, or an exit code after printing an error. */
 int lead_validate_group(const struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
