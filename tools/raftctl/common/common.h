@@ -2,8 +2,8 @@
 /*
  * common.h - the base of all commands: messages, arguments, keys, and the state of a group.
  *
- * A subcommand gets its own argc and argv, prints what it found on stdout and
- * what went wrong on stderr, and returns one of the exit codes.
+ * A subcommand gets its own argc and argv, prints results on stdout and errors on stderr, and
+ * returns one of the exit codes below.
  */
 #ifndef _RAFTCTL_COMMON_H
 #define _RAFTCTL_COMMON_H
@@ -21,7 +21,7 @@
 /* Exit codes: an interface, see raftctl(8). */
 enum {
 	CTL_OK = 0,
-	CTL_FAILED = 1,		/* for certain: nothing was done or proposed */
+	CTL_FAILED = 1,		/* definite failure: nothing was done or proposed */
 	CTL_USAGE = 2,		/* command line or configuration file */
 	CTL_UNKNOWN = 3,	/* the request may have taken effect, or still may */
 	CTL_NO_GROUP = 4,	/* no such group, or no module */
@@ -33,10 +33,10 @@ enum {
 
 /**
  * struct ctl_command - a subcommand
- * @name: the word; NULL if the entry is only a heading, which is in @help
+ * @name: the subcommand's name; NULL for a heading, whose text is in @help
  * @run: the handler; argv[0] is @name
  * @args: synopsis of the arguments
- * @help: one line
+ * @help: a one-line summary
  * @options: a line per option, or NULL
  * @print_keys: prints the keys of KEY=VALUE arguments before @options, or NULL
  */
@@ -52,7 +52,7 @@ struct ctl_command {
 #define CTL_GROUP_OPTION	"-g, --group NAME    the group; needed if there are several\n"
 
 /**
- * struct ctl_snapshot - a group at a moment
+ * struct ctl_snapshot - a group's status at one point in time (not a Raft snapshot)
  * @st: status
  * @peers: members, @st.n_peers of them
  * @features: the module's RAFT_FEATURE_*
@@ -64,8 +64,8 @@ struct ctl_snapshot {
 };
 
 /*
- * The last column of a table of members of the status, or of a peer: the RAFT_FEATURE_* without
- * which a module leaves the member 0.  Only the members of the first release may go without one.
+ * The last column in a table of status or peer fields: the RAFT_FEATURE_* without which the module
+ * leaves the field 0.  Omitting it is a compile error for fields added after the first release.
  */
 #define CTL_FEATURE(type, first_new, member, ...) ((__VA_ARGS__ + 0) + 0 * sizeof(struct {	\
 	_Static_assert(offsetof(type, member) < offsetof(type, first_new) || (__VA_ARGS__ + 0),	\
@@ -102,7 +102,7 @@ bool ctl_written(void);
 int ctl_flush(int code);
 int ctl_help(const struct ctl_command *c);
 
-/* Return: whether to go on. */
+/* Returns true to continue with the next record. */
 typedef bool (*ctl_record_fn)(const struct raft_record *r, const void *data,
 			      void *arg);
 
@@ -124,7 +124,7 @@ void ctl_no_group_explain(enum raft_ioc_op op, const char *group);
  * struct ctl_guess - the search for the word that a user meant
  * @typed: the unknown word
  * @best: the most similar candidate so far, or NULL if none is similar
- * @distance: edits between the two
+ * @distance: the edit distance between @typed and @best
  */
 struct ctl_guess {
 	const char *typed;
@@ -203,11 +203,11 @@ void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
 	"the node has no snapshot files, so it cannot compact its log: restart it with Snapshots = PATH or RAFT_START_SNAPSHOTS"
 
 /**
- * struct ctl_mark - how long entries take until they are on a member's disk
+ * struct ctl_mark - a log position used to measure a member's replication lag
  * @id: the member
- * @index: where the leader's log ended when the mark was set
- * @match: what the member had on its disk then
- * @since: when that was
+ * @index: the leader's last index when the mark was set
+ * @match: the member's match index at that time
+ * @since: when the mark was set
  * @lacked: when the member was last seen to lack @index; @since if it never did
  * @took: how long the member lagged behind the previous mark
  */
@@ -222,11 +222,11 @@ struct ctl_mark {
 
 /**
  * struct ctl_watch - the state kept while polling a group
- * @snap: the last look
- * @marks: of @snap.peers, in their order
- * @n_marks: how many there are; 0 unless this node leads
- * @written_at: when a look last found a new write to the log, or 0
- * @is_writing: that look was within the last election timeout
+ * @snap: the status at the last poll
+ * @marks: one mark for each of @snap.peers, in the same order
+ * @n_marks: the number of @marks; 0 unless this node leads
+ * @written_at: when a poll last detected a new write to the log, or 0
+ * @is_writing: @written_at is within the last election timeout
  */
 struct ctl_watch {
 	struct ctl_snapshot snap;
@@ -242,11 +242,11 @@ enum ctl_severity {
 	CTL_NOTE,		/* fails neither */
 };
 
-/* A verdict on one member: a word for a column, and a sentence if something is wrong. */
+/* The diagnosis of a member: a short state name, and an explanation if something is wrong. */
 struct ctl_health {
 	uint32_t node;
 	enum ctl_severity severity;
-	bool is_of_group;	/* the node suffers from the problem, but its own state is "ok" */
+	bool is_of_group;	/* a group-wide problem; the node's own state is "ok" */
 	const char *word;
 	char why[CTL_WHY_LEN];
 	bool is_cause;		/* ctl_causes_print() lists it; others have their own status line */
@@ -282,20 +282,19 @@ void progress_update(uint64_t done, uint64_t total);
 void progress_finish(void);
 
 /*
- * The keys of a group: their ids, and the file that has them.
+ * A group's keys, their ids, and the key file.
  *
- * A key is a secret, and is called by its id everywhere.  Nothing here prints a key.  Whoever
- * has read some wipes them.
+ * Keys are secret, so these functions print only key ids.  Callers must wipe keys after use.
  */
 
 #define RAFT_KEY_WORD		9	/* 8 hex digits or "none", and NUL */
 #define RAFT_KEYS_WORDS		(RAFT_KEYS_MAX * (RAFT_KEY_WORD + 1))
 
 /**
- * struct raft_keyring - the keys of a group, the one to send with first
- * @n: how many, at least one once it is read
+ * struct raft_keyring - the keys of a group; the first is used for sending
+ * @n: the number of keys, at least 1 after loading
  * @key: the keys, in the kernel's format
- * @id: their ids, 0: none
+ * @id: the key ids; 0 stands for the key "none"
  */
 struct raft_keyring {
 	uint32_t n;

@@ -21,7 +21,7 @@ static void warn_va(const char *fmt, va_list ap)
 }
 
 /**
- * ctl_warn() - say something on stderr
+ * ctl_warn() - print a message on stderr
  * @fmt: as printf, without a newline
  */
 void ctl_warn(const char *fmt, ...)
@@ -34,7 +34,7 @@ void ctl_warn(const char *fmt, ...)
 }
 
 /**
- * ctl_usage() - say what is wrong with the command line
+ * ctl_usage() - report a usage error
  * @fmt: as printf, without a newline
  *
  * Return: CTL_USAGE.
@@ -49,7 +49,7 @@ int ctl_usage(const char *fmt, ...)
 	return CTL_USAGE;
 }
 
-/* ENOSPC has two causes.  The advice comes once, however many lines are refused. */
+/* Explain both causes of ENOSPC, but only once, however many commands are refused. */
 static void room_tell(void)
 {
 	static bool told;
@@ -76,7 +76,7 @@ static bool administers(enum raft_ioc_op op)
 
 /**
  * ctl_fail() - say why the kernel refused
- * @op: what was attempted
+ * @op: the operation that failed
  * @error: negative errno
  * @group: name of the group, or NULL
  * @log: path of the log, or NULL
@@ -119,8 +119,8 @@ int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 }
 
 /**
- * ctl_outcome() - say what became of a membership change or a transfer
- * @op: what was asked
+ * ctl_outcome() - report a failed or unknown membership change or transfer
+ * @op: the requested operation
  * @outcome: RAFT_OUTCOME_*
  * @error: negative errno
  * @group: name of the group, or NULL
@@ -141,10 +141,10 @@ int ctl_outcome(enum raft_ioc_op op, uint32_t outcome, int error,
 /**
  * ctl_attach() - open the device for a group
  * @group: its name, NULL for the only one here
- * @flags: of open(2)
+ * @flags: flags for open(2)
  * @fd: the device (out), -1 on failure
  *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
+ * Return: CTL_OK, or an exit code after printing an error.
  */
 int ctl_attach(const char *group, int flags, int *fd)
 {
@@ -174,9 +174,9 @@ int ctl_attach(const char *group, int flags, int *fd)
  * ctl_snapshot() - status and members of the attached group
  * @fd: the device, attached
  * @group: its name for messages, or NULL
- * @snap: filled (out)
+ * @snap: the status and members (out)
  *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
+ * Return: CTL_OK, or an exit code after printing an error.
  */
 int ctl_snapshot(int fd, const char *group, struct ctl_snapshot *snap)
 {
@@ -189,9 +189,9 @@ int ctl_snapshot(int fd, const char *group, struct ctl_snapshot *snap)
 /**
  * ctl_look() - status and members of a group by its name
  * @group: the name, or NULL for the only group
- * @snap: filled (out)
+ * @snap: the status and members (out)
  *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
+ * Return: CTL_OK, or an exit code after printing an error.
  */
 int ctl_look(const char *group, struct ctl_snapshot *snap)
 {
@@ -205,7 +205,7 @@ int ctl_look(const char *group, struct ctl_snapshot *snap)
 }
 
 /**
- * ctl_kind() - what a member is to its group
+ * ctl_kind() - name a member's kind, such as voter or learner
  * @snap: the group
  * @p: one of @snap->peers
  *
@@ -237,9 +237,9 @@ const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
 
 /**
  * ctl_group_arg() - parse the optional group name that follows the options
- * @argc: as main's, @optind at the rest
- * @argv: as main's
- * @group: its name; left alone if there is nothing
+ * @argc: the argument count; optind must point past the options
+ * @argv: the arguments
+ * @group: the group name (out); unchanged if none is given
  *
  * Return: CTL_OK, or CTL_USAGE after reporting extra arguments.
  */
@@ -258,7 +258,7 @@ int ctl_group_arg(int argc, char **argv, const char **group)
 }
 
 /**
- * ctl_ms_parse() - a duration option
+ * ctl_ms_parse() - parse a duration option
  * @option: its name for messages
  * @text: its value
  * @ms: whole milliseconds, at least 1 (out)
@@ -278,11 +278,11 @@ int ctl_ms_parse(const char *option, const char *text, uint32_t *ms)
 }
 
 /**
- * ctl_u64_parse() - a number option
+ * ctl_u64_parse() - parse a numeric option
  * @option: its name for messages
  * @text: its value
- * @min: least
- * @max: most
+ * @min: the smallest allowed value
+ * @max: the largest allowed value
  * @value: the number (out)
  *
  * Return: CTL_OK, or CTL_USAGE after printing an error.
@@ -302,7 +302,7 @@ int ctl_u64_parse(const char *option, const char *text, uint64_t min,
  * @fd: the device, attached
  * @what: RAFT_WAIT_*
  * @value: the argument of the condition @what
- * @timeout_ms: ms, RAFT_WAIT_FOREVER for no end
+ * @timeout_ms: the timeout, or RAFT_WAIT_FOREVER
  * @result: leader and event counter (out)
  *
  * Return: 0 or a negative errno, never -EINTR.
@@ -341,9 +341,9 @@ void ctl_changed(void)
 }
 
 /**
- * ctl_written() - has stdout taken all that was printed?
+ * ctl_written() - flush stdout and check for write errors
  *
- * Return: false if not, now or before.
+ * Return: false if this or any earlier write to stdout failed.
  */
 bool ctl_written(void)
 {
@@ -358,8 +358,8 @@ bool ctl_written(void)
  * ctl_flush() - flush stdout before exiting
  * @code: exit code so far
  *
- * Return: @code; if that is CTL_OK and stdout did not take everything, CTL_FAILED or,
- * after a change, CTL_UNKNOWN: a script must not take half an answer for a whole one.
+ * Return: @code, except that a write error turns CTL_OK into CTL_FAILED, or into CTL_UNKNOWN after
+ * ctl_changed().  Scripts must not mistake truncated output for a complete answer.
  */
 int ctl_flush(int code)
 {
@@ -381,15 +381,15 @@ const char *ctl_address_text(const struct raft_ioc_member *m, char text[RAFT_ADD
 }
 
 /**
- * ctl_records() - go through the records of one read(2)
- * @buf: the bytes
- * @n: how many
- * @fn: called for each record until it has enough
- * @arg: for @fn
+ * ctl_records() - iterate over the records returned by one read(2)
+ * @buf: the data that was read
+ * @n: the length of @buf
+ * @fn: called for each record until it returns false
+ * @arg: passed to @fn
  *
- * Unknown fields after the header are passed over, as its size says.
+ * Unknown header fields are skipped, using the size in the header.
  *
- * Return: 1 to go on, 0 to end, or a negative errno.
+ * Return: 1 after the last record, 0 if @fn returned false, or -EPROTO for a malformed record.
  */
 int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * groups.c - lists the groups that run here, and explains why a group does not.
+ * groups.c - lists the running groups, and explains why a group is not running.
  */
 #include "common.h"
 
@@ -44,9 +44,9 @@ static int only_group(char name[RAFT_NAME_LEN])
 
 /**
  * ctl_group_runs() - does a group run in this network namespace?
- * @group: any text; sysfs may show groups of another namespace, or that have ended
+ * @group: the name, which need not be valid; sysfs may list stopped groups or another namespace's
  *
- * Return: true if so.
+ * Return: true if the group is running.
  */
 bool ctl_group_runs(const char *group)
 {
@@ -63,9 +63,8 @@ bool ctl_group_runs(const char *group)
 }
 
 /*
- * A sysfs of this network namespace, mounted nowhere: what is at /sys shows the
- * groups of the namespace that mounted it, which nsenter(1) does not change.
- * Only root may; for others /sys has to do.
+ * Create a detached sysfs mount for this network namespace. /sys shows the groups of the namespace
+ * that mounted it, even after nsenter(1).  This needs root; other users fall back to /sys.
  */
 static int sysfs_mount(void)
 {
@@ -95,15 +94,15 @@ static int groups_scan(struct dirent ***list)
 }
 
 /**
- * ctl_each_group() - do something for each group of this network namespace
+ * ctl_each_group() - call a function for each group in this network namespace
  * @fn: the callback; returns an exit code
- * @arg: for @fn
+ * @arg: passed to @fn
  *
- * With several groups sysfs lists them; one that is of another namespace, or
- * stops meanwhile, is passed over.
+ * If there are several groups, their names come from sysfs.  Groups that belong to another
+ * namespace, or that stop during the scan, are skipped.
  *
- * Return: CTL_OK, the last exit code of @fn that was not, or that of a failure
- * to list them, which has been explained.
+ * Return: CTL_OK, or the last nonzero exit code of @fn.  If the groups cannot be listed, an exit
+ * code after printing an error.
  */
 int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg)
 {
@@ -159,8 +158,8 @@ static int running_list(FILE *out)
 }
 
 /*
- * A filter for scandir(3): is this a group's file in RAFT_CONF_DIR?  No file counts in a container
- * with a group's device, where the host's other groups would all seem to be stopped.
+ * A scandir(3) filter for the configuration files in RAFT_CONF_DIR.  It matches nothing in a
+ * container that has only a group's device, where the host's other groups would appear stopped.
  */
 int ctl_is_conf(const struct dirent *d)
 {
@@ -210,7 +209,7 @@ static bool is_stopped(const char *group)
 	return ret == -ENODEV;
 }
 
-/* The unit may have refused a missing log, and raftctl up would create a new one. */
+/* Prefer the systemd unit: it refuses a missing log, whereas raftctl up would create a new one. */
 static const char *start_command(const char *group)
 {
 	if (ctl_unit_is_enabled(group))
@@ -218,7 +217,7 @@ static const char *start_command(const char *group)
 	return *group == '-' ? "raftctl up -- " : "raftctl up ";
 }
 
-/* Say how to start @group if it is stopped, or with NULL each stopped group.  True if any is. */
+/* Print how to start @group (NULL: each group) if it is stopped.  Returns true if any was. */
 bool ctl_stopped_tell(const char *group)
 {
 	char name[RAFT_NAME_LEN];
@@ -240,7 +239,7 @@ bool ctl_stopped_tell(const char *group)
 	return told;
 }
 
-/* No group runs here.  A private network namespace without any is probably a container's. */
+/* Print advice when no group runs.  A private network namespace suggests a container. */
 static void none_advise(bool advise_create)
 {
 	if (ctl_stopped_tell(NULL))

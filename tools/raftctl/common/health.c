@@ -3,8 +3,8 @@
  * health.c - the diagnosis of each member, as far as this node can tell.
  *
  * top, status, health, wait-leader, the metrics and recordings all take their verdicts from here.
- * The leader knows most.  Lag shows only over several looks; all durations are lower bounds, so a
- * late look raises no alarm.
+ * The leader has the most information.  Measuring lag takes several polls.  All durations are lower
+ * bounds, so a delayed poll causes no false alarm.
  */
 #include "health.h"
 
@@ -27,8 +27,8 @@ static void mark_set(struct ctl_mark *m, const struct raft_ioc_peer *p, uint64_t
 }
 
 /**
- * ctl_watch_look() - take another look at a group
- * @w: all zero before the first one
+ * ctl_watch_look() - add a status sample, and update the lag measurements
+ * @w: the polling state; zeroed before the first call
  * @snap: the group
  * @now: raft_clock_ns()
  */
@@ -38,7 +38,7 @@ void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64
 	struct ctl_mark old[RAFT_NODES_MAX], *m;
 	unsigned int i, k, n = w->n_marks;
 
-	/* Another term may have another log. */
+	/* Discard the marks after a term change, which may have truncated the log. */
 	if (st->term != w->snap.st.term)
 		n = 0;
 	memcpy(old, w->marks, sizeof(old));
@@ -142,7 +142,10 @@ static void other_address(const struct raft_ioc_peer *p, struct ctl_health *h)
 		source, addr);
 }
 
-/* A follower ignores a node with the wrong key or Id, so only the leader's datagrams show it. */
+/*
+ * Guess why a member is silent.  Followers ignore a node with the wrong key or Id, so only the
+ * leader's datagrams reveal such a mismatch.
+ */
 static const char *silence_guess(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
@@ -218,9 +221,9 @@ static void bad_link(const struct raft_ioc_peer *p, struct ctl_health *h)
 /**
  * ctl_health() - diagnose one member
  * @w: the group
- * @i: which of @w->snap.peers
- * @h: a word in capital letters and a sentence if something is wrong, else "ok" and an
- *	empty one; "-" if this node cannot tell (out)
+ * @i: the member's index in @w->snap.peers
+ * @h: the diagnosis (out): an uppercase state with an explanation if something is wrong, "ok"
+ *	if nothing is, or "-" if this node cannot tell
  */
 void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 {
@@ -267,7 +270,7 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		no_path(&w->snap, p, h);
 }
 
-/* As ctl_health(), from a single look, which cannot show lag. */
+/* Like ctl_health(), but from a single sample, which cannot show lag. */
 void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_health *h)
 {
 	const struct ctl_watch once = { .snap = *snap };
@@ -305,7 +308,7 @@ bool ctl_in_doubt(const struct ctl_watch *w, uint64_t watched_ns)
 	return watched_ns < 2 * slow_ns(&w->snap.st);
 }
 
-/* Return the word of a verdict for programs, such as "other_key" for OTHER KEY. */
+/* Return the machine-readable name of a verdict, such as "other_key" for OTHER KEY. */
 const char *ctl_health_label(const struct ctl_health *h, char label[CTL_LABEL_LEN])
 {
 	unsigned int i;

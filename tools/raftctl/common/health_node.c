@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * health_node.c - this node's verdicts on itself.  Several can apply at once.
+ * health_node.c - diagnoses the local node.  Several verdicts can apply at once.
  */
 #include "health.h"
 
@@ -15,7 +15,7 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 		return "free space on its file system, for a snapshot";
 	if (!p && !(snap->st.snapshot_flags & RAFT_SNAPSHOT_FILES))
 		return CTL_NO_SNAPSHOT_FILES;
-	/* Without a file that has the state, raftctl snapshot can only erase it. */
+	/* Do not suggest raftctl snapshot: without a state file, it would erase the state. */
 	if (snap->st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
 		return "start its state machine for a snapshot, or use raftctl resize";
 	if (snap->st.retain_entries || snap->st.retain_bytes)
@@ -72,7 +72,7 @@ static void own_disk_full(const struct ctl_watch *w, struct ctl_health *h)
 		disk_full(h);
 }
 
-/* A witness takes no commands anyway. */
+/* Refusing commands is an outage, except on a witness, which never accepts any. */
 static enum ctl_severity commands_refused(const struct raft_ioc_status *st)
 {
 	return st->member_flags & RAFT_MEMBER_WITNESS ? CTL_FAULT : CTL_OUTAGE;
@@ -192,7 +192,7 @@ static void quorum_full(const struct ctl_watch *w, struct ctl_health *h)
 			ctl_quorum_full_note(&w->snap) ?: "too many members' logs are full");
 }
 
-/* The first verdict is the node's state in the table of top. */
+/* Order matters: raftctl top shows the first matching verdict as the node's state. */
 static const rule_fn rules[] = {
 	failed, no_member, alarmed, own_disk_full, compaction_stuck, log_full, own_disk_bad,
 	disk_slow, mute, lacks_data, no_leader, log_moved, quorum_full,

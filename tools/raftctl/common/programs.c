@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * programs.c - lists the processes that have a group open, and warns of those that named none.
+ * programs.c - lists the processes that use a group, and warns if they did not attach by name.
  */
 #include "common.h"
 
@@ -111,7 +111,7 @@ void ctl_unnamed_print(FILE *out, const struct raft_ioc_status *st)
 	programs_print(out, st->name, true, "           ");
 }
 
-/* Not by ctl_look(), which would complain of a group that has just stopped. */
+/* Avoid ctl_look(), which would print an error if the group has just stopped. */
 static int unnamed_warn(const char *group, void *unused)
 {
 	int fd = raft_ioc_open(O_RDONLY);
