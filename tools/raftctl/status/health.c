@@ -20,7 +20,7 @@
 
 #define TIMEOUT_MS	5000
 #define POLL_MS		20
-#define EXIT_MS		50	/* of the timeout, kept for printing the answer */
+#define EXIT_MS		50	/* part of the timeout that is reserved for printing */
 
 struct request {
 	bool strict;
@@ -41,7 +41,7 @@ struct check {
 	struct raft_ioc_status first;	/* the status at @began */
 	struct ctl_watch watch;
 	int barrier;			/* result of the last read barrier */
-	uint64_t barrier_term;		/* the term in which it ended */
+	uint64_t barrier_term;		/* the term in which that barrier ended */
 	struct ctl_health causes[CTL_VERDICTS_MAX + 1];
 	unsigned int n_causes;
 };
@@ -77,7 +77,7 @@ static bool has_read(const struct check *c)
 	return !c->barrier && st->leader && st->term == c->barrier_term;
 }
 
-/* With a timeout below the heartbeat interval, the last heartbeat has to do. */
+/* The timeout may be below the heartbeat interval, so the last poll accepts a recent heartbeat. */
 static bool hears_leader(const struct check *c, bool is_last)
 {
 	const struct raft_ioc_status *st = &c->watch.snap.st;
@@ -114,7 +114,7 @@ static void require_service(struct check *c, bool is_last)
 	}
 }
 
-/* A voter that has just stopped or restarted has no verdict yet, but cannot replace another. */
+/* Require fresh replies: a voter that just stopped or restarted does not look faulty yet. */
 static void require_voters(struct check *c)
 {
 	const struct ctl_snapshot *snap = &c->watch.snap;
@@ -180,7 +180,7 @@ static int read_and_look(struct check *c, int fd)
 	return err;
 }
 
-/* Look at the group until it is healthy, has failed for good, or the time is up. */
+/* Poll until the group is healthy, the node has failed, or the timeout expires. */
 static int observe(struct check *c, int fd)
 {
 	bool is_early, is_last;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * record.c - what the kernel does, recorded as a page for a browser.
+ * record.c - raftctl record: saves a group's trace events as an HTML page.
  *
- * Owns an instance of tracefs while it runs, so that it disturbs nobody else who traces, and
- * turns the events raft:* into the lines that tools/lib/page.c describes.  All nodes of this
- * kernel are in them; what it says of others is only what came from them.
+ * It uses a private tracefs instance, so as not to disturb other tracers, and converts the raft:*
+ * events to the line format of tools/lib/page.c.  The events cover all nodes on this kernel.  The
+ * state of remote nodes is inferred from their messages.
  */
 #include "status.h"
 
@@ -24,13 +24,13 @@
 
 #define TRACING		"/sys/kernel/tracing"
 #define BATCHES		64	/* log writes in flight */
-#define TERMS		256	/* newest entries of which the term is kept */
+#define TERMS		256	/* number of recent entries whose terms are kept */
 #define SHOWN		24	/* newest entries shown on the page */
 #define LOOK_NS		(100 * RAFT_NS_PER_MS)
 
 typedef unsigned long long ull;
 
-/* A node of this kernel, as its events have it. */
+/* The state of a node, reconstructed from trace events. */
 struct node {
 	uint32_t id;
 	char role[16];		/* empty if it is unknown, or if the node is down */
@@ -43,16 +43,16 @@ struct node {
 		uint64_t seq;
 		uint64_t last;
 	} batches[BATCHES];
-	uint64_t terms[TERMS];	/* by index; 0: not known */
-	const char *health;	/* the word that was last recorded, or NULL */
+	uint64_t terms[TERMS];	/* entry terms by index % TERMS; 0 if unknown */
+	const char *health;	/* the last recorded diagnosis, or NULL */
 	bool told;		/* the node has reported its own state */
 };
 
 struct recording {
 	FILE *page;
-	int fd;			/* the group, to ask for its status; -1 while it is stopped */
+	int fd;			/* for polling the status; -1 while the group is stopped */
 	char group[RAFT_NAME_LEN];
-	uint64_t begin;		/* us, of the first event; 0: none yet */
+	uint64_t begin;		/* time of the first event in us, or 0 */
 	struct node nodes[RAFT_NODES_MAX];
 	unsigned int n_nodes;
 	uint64_t events;
@@ -149,8 +149,8 @@ static void node_put(struct recording *r, uint64_t us, const struct node *n)
 }
 
 /*
- * What a message tells of who sent it, for a node that has not told its state: it is on another
- * machine, or its role has not changed since the recording began.
+ * Infer the sender's state from a message.  This applies only to a node without a state event:
+ * either it is remote, or its role has not changed since the recording began.
  */
 static void sender_take(struct recording *r, uint64_t us, const char *type, const char *event)
 {
@@ -197,7 +197,7 @@ static void message_put(struct recording *r, uint64_t us, const char *event)
 	sender_take(r, us, type, event);
 }
 
-/* A leader writes entries of its own term; others have them from it. */
+/* Track a log write.  A leader uses its own term; a follower copies the leader's entry terms. */
 static void persist_take(struct recording *r, struct node *n, const char *event)
 {
 	uint64_t first = number(event, " first="), last = number(event, " last="), i;
@@ -232,7 +232,7 @@ static void persisted_take(struct node *n, const char *event)
 			n->durable = n->batches[i].last;
 }
 
-/* Without this line, the page would show a dead leader beside its successor. */
+/* Record that a node is down, or the page would show a dead leader beside its successor. */
 static void down_put(struct recording *r, uint64_t us, struct node *n, const char *how)
 {
 	if (*n->role || !n->told)
@@ -243,7 +243,7 @@ static void down_put(struct recording *r, uint64_t us, struct node *n, const cha
 
 static void state_take(struct recording *r, uint64_t us, struct node *n, const char *event)
 {
-	/* The log's thread can report a write before the core has heard of it. */
+	/* The WAL thread can trace a completed write before the core has processed it. */
 	uint64_t written = *n->role ? n->durable : 0;
 
 	if (number(event, " stopped=")) {
@@ -307,7 +307,7 @@ static void event_take(struct recording *r, const char *line)
 	node_put(r, us, n);
 }
 
-/* The diagnosis ends when this node stops.  Attach again, in case the node has been restarted. */
+/* The local node has stopped.  Clear all diagnoses, and reattach in case it has restarted. */
 static void group_reopen(struct recording *r, uint64_t us)
 {
 	struct node *n;
@@ -327,7 +327,7 @@ static void group_reopen(struct recording *r, uint64_t us)
 	}
 }
 
-/* No event has the diagnosis, so poll for it. */
+/* Trace events do not include the members' health, so poll the status for it. */
 static void health_look(struct recording *r)
 {
 	uint64_t now = raft_clock_ns();
@@ -384,7 +384,7 @@ static int events_read(struct recording *r, int fd, uint64_t until)
 		}
 		len -= line - buf;
 		memmove(buf, line, len);
-		/* No event is that long. */
+		/* Discard a line that fills the buffer: no valid event is that long. */
 		if (len == sizeof(buf) - 1)
 			len = 0;
 	}
@@ -412,7 +412,7 @@ static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 	struct node *n = node_get(r, st->node_id);
-	/* The clock of the events, trace_clock mono. */
+	/* This is the clock that timestamps the events (trace_clock "mono"). */
 	uint64_t us = raft_clock_ns() / 1000;
 	const struct raft_ioc_peer *p;
 
@@ -441,7 +441,7 @@ static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 	}
 }
 
-/* The kernel stops tracing and frees the buffer when this file is closed: also after SIGKILL. */
+/* Open free_buffer.  Closing it stops tracing and frees the buffer, even after SIGKILL. */
 static int buffer_hold(const char *dir)
 {
 	char path[96];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * status.c - the state of a group as a page for people.
+ * status.c - raftctl status: prints the state of a group in human-readable form.
  */
 #include "status.h"
 
@@ -114,7 +114,9 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 	return false;
 }
 
-/* An earlier compaction promises nothing: its retention limit may have ended with a restart. */
+/*
+ * Will the log fill up?  Ignore past compactions: a restart may have dropped the retention limit.
+ */
 static bool will_fill(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
@@ -211,7 +213,7 @@ static void members_print(FILE *out, const struct ctl_snapshot *snap)
 			st->transferring);
 }
 
-/* A witness votes for no node that lags behind it, and has no commands to send to that node. */
+/* A witness refuses to vote for a node that lags behind it, but cannot help that node catch up. */
 static void witness_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	uint32_t witnesses = 0, absent = 0;
@@ -293,7 +295,10 @@ static void counters_print(FILE *out, const struct raft_ioc_status *st)
 	if (st->conflicts)
 		fprintf(out, "  refused  %llu messages that contradict the committed log\n",
 			(unsigned long long)st->conflicts);
-	/* The counter outlasts its cause.  But an old module has no history name and no alarm. */
+	/*
+	 * The counter stays set after the conflict ends, so also require an active alarm.  Old
+	 * modules, which report no history, have no alarm field.
+	 */
 	if (st->conflicts && (st->alarm || !st->history))
 		fprintf(out,
 			"  ALARM  %llu messages contradict the committed log: data lost or forged\n",
@@ -361,12 +366,12 @@ static bool has_keys(const struct raft_ioc_status *st)
 }
 
 /**
- * ctl_role() - what a member does
+ * ctl_role() - get the text of a member's ROLE column
  * @snap: the group
  * @p: one of @snap->peers
  *
- * Return: "leader", or the member's kind.  A voter that is this node gets its role instead.  On a
- * terminal that excludes "follower", which scripts expect but which is true of other voters too.
+ * Return: "leader", or else ctl_kind().  If @p is the local node and a voter, its Raft role
+ * instead.  Scripts expect "follower" there, but a terminal shows "voter", as for other followers.
  */
 const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
@@ -404,8 +409,8 @@ static struct widths widths_of(const struct ctl_snapshot *snap)
 }
 
 /*
- * What the leader knows of a peer.  A follower knows when it heard the leader; that the
- * others do not speak to it is no trouble.
+ * Print a row of the member table.  Only the leader knows the replication progress.  A follower
+ * shows only when it last heard the leader, because silence between followers is normal.
  */
 static void peer_print(FILE *out, const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
 		       struct widths w)
@@ -466,7 +471,7 @@ static void timeouts_warn(FILE *out, const struct ctl_snapshot *snap)
 	}
 }
 
-/* The OTHER ID line says more, but scripts may look for this one. */
+/* Warn of a group id mismatch.  The OTHER ID line has more detail, but scripts may match this. */
 static void groups_warn(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
@@ -568,7 +573,7 @@ static int page_show(const struct ctl_snapshot *snap)
 
 struct status_args {
 	bool json;
-	bool all;		/* nodes */
+	bool all;		/* --all: also query the other nodes */
 	unsigned int printed;
 };
 

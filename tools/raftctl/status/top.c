@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * top.c - a page about the groups here that redraws itself: who leads, who lags.
+ * top.c - raftctl top: a live view of each group's leader, and its members' health and lag.
  *
- * Owns the terminal while it runs, and gives it back as it was.  Looks more often than it
- * draws, because how long a member lags shows only so.  Must never change a group.
+ * It polls more often than it redraws, because measuring a member's lag needs frequent samples.  It
+ * restores the terminal settings on exit, and must never modify a group.
  */
 #include "status.h"
 
@@ -23,26 +23,26 @@
 #define LOOK_NS		(100 * RAFT_NS_PER_MS)
 #define LINE_LEN	256
 
-/* A group, and what the last page said of it. */
+/* A watched group, with its commit index at the last redraw. */
 struct group {
 	char name[RAFT_NAME_LEN];
-	int fd;			/* -1: it does not run */
+	int fd;			/* -1 while the group is stopped */
 	struct ctl_watch watch;
 	uint64_t commit;
 	uint64_t drawn;		/* time of the last redraw */
-	double rate;		/* commits a second, below 0: unknown */
+	double rate;		/* commits per second; negative if unknown */
 };
 
 struct top {
 	struct group *groups;
 	unsigned int n;
 	uint64_t interval;
-	bool live;		/* redraws itself */
+	bool live;		/* redraw continuously instead of printing once */
 	bool keys;		/* stdin is a terminal */
 	struct termios termios;	/* restored on exit */
 	unsigned int cols;
 	unsigned int rows;
-	unsigned int row;	/* lines so far */
+	unsigned int row;	/* lines printed in this redraw */
 };
 
 static volatile sig_atomic_t ended_by;
@@ -66,7 +66,7 @@ static void put_line(struct top *t, enum ctl_style look, const char *fmt, ...)
 		puts(text);
 		return;
 	}
-	/* The last line is for the keys. */
+	/* Reserve the bottom line for the clock and the key help. */
 	if (++t->row >= t->rows)
 		return;
 	printf("%s%.*s" CTL_STYLE_END "\033[K\n", ctl_style(look), (int)t->cols, text);
