@@ -187,7 +187,7 @@ static bool needs_host(const struct ctl_command *c)
 
 int main(int argc, char **argv)
 {
-	/* For people; scripts have always had the values for them. */
+	/* The default command is "status" on a terminal.  Scripts rely on getting "show". */
 	static char *status[2] = { "status", NULL };
 	static char *show[2] = { "show", NULL };
 	const struct ctl_command *c;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * up.c - start a group from its file, and stop it.
+ * up.c - raftctl up and down: start a group from its configuration file, and stop it.
  *
- * Order: file, module, log, start.  What can be refused is refused before
- * anything is made, and a log that was made for nothing is removed again.
+ * "up" reads the file, loads the module, opens the log and starts the node.  It validates as much
+ * as possible before creating any files, and deletes a newly created log if the start fails.
  */
 #include "group.h"
 
@@ -82,7 +82,7 @@ static void needs_load(const char *path)
 		spawn_ok("modprobe", name);
 }
 
-/* The kernels that dkms.conf skips.  Debian calls every 6.1 "6.1.0". */
+/* Match the kernels that dkms.conf skips.  Debian reports every 6.1.x as "6.1.0". */
 static bool kernel_is_too_old(const char *release)
 {
 	unsigned int major, minor, patch = 0;
@@ -108,7 +108,7 @@ static void unsupported_kernel_tell(void)
 			 u.release, u.machine);
 }
 
-/* Load the module if its device is missing; a dynamic minor has no alias. */
+/* Load the module if its device is missing.  A dynamic minor has no alias for autoloading. */
 void ctl_module_load(const char *path)
 {
 	if (!access(RAFT_DEVICE, F_OK) || rko_module_is_loaded())
@@ -190,7 +190,7 @@ static void snapshots_close(struct snapshot_files *f, bool for_nothing)
 	}
 }
 
-/* The lock lasts as long as the group has the file.  See raft_logfile_is_slot(). */
+/* Open a snapshot file, and lock it while the group uses it: see raft_logfile_is_slot(). */
 static int snapshot_open(struct snapshot_files *f, int i)
 {
 	struct flock used = { .l_type = F_RDLCK };
@@ -278,7 +278,7 @@ static void start_note(int fd, const struct raft_conf *conf, const char *log)
 {
 	struct raft_ioc_status st;
 
-	/* Beside a second group, the status needs a name. */
+	/* Attach by name, because the status is ambiguous if several groups run. */
 	raft_ioc_attach(fd, conf->name);
 	if (raft_ioc_status(fd, &st, NULL))
 		st.incarnation = 0;
@@ -365,10 +365,10 @@ close_device:
 
 /**
  * ctl_up_conf() - start a group
- * @conf: which
- * @opt: how
+ * @conf: the group's configuration
+ * @opt: the command-line options
  *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
+ * Return: CTL_OK, or an exit code after printing an error.
  */
 int ctl_up_conf(const struct raft_conf *conf,
 		const struct ctl_up_options *opt)
@@ -412,7 +412,10 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	}
 	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);
 	ret = ctl_up_conf(&conf, opt);
-	/* The unit itself passes --boot, and it would not know the node of --node. */
+	/*
+	 * Hand the group to its systemd unit, unless the unit is the caller (--boot).  Also skip
+	 * this with --node, because the unit would not know the node id.
+	 */
 	if (!ret && opt->named && !opt->boot && !node)
 		ctl_unit_adopt(conf.name);
 	return ret;
@@ -513,7 +516,7 @@ static bool is_fenced(const char *group)
 	return armed;
 }
 
-/* @group may be NULL for the only one; @arg: whether a leader hands over. */
+/* Stop @group (NULL: the only group).  If *@arg is true, transfer the leadership first. */
 static int group_stop(const char *group, void *arg)
 {
 	bool *transfer = arg;
@@ -522,7 +525,7 @@ static int group_stop(const char *group, void *arg)
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
-	/* A stop that the kernel refuses must not move the service. */
+	/* The kernel refuses to stop a node with an armed fence, so do not move its service. */
 	if (*transfer && !is_fenced(group))
 		ctl_hand_over(group);
 	ret = ctl_place_stop(fd, group);
