@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ioc.c - one function per ioctl of /dev/raft.  ioc_text.c has its errors in words.
+ * ioc.c - one wrapper per ioctl of /dev/raft.  The error messages are in ioc_text.c.
  */
 #include "ioc.h"
 
@@ -23,15 +23,15 @@ static int call(int fd, unsigned long request, void *arg)
  * @group: the group that the caller will attach to, or NULL
  * @flags: O_RDONLY or O_RDWR, and O_NONBLOCK if wanted
  *
- * Return: a file descriptor; -EMEDIUMTYPE: there is a file of that name which is no
- * device; -ENXIO: the device node has no driver; or a negative errno of open(2).
+ * Return: a file descriptor, -EMEDIUMTYPE if the file is not a character device, -ENXIO if the
+ * device node has no driver, or a negative errno from open(2).
  */
 int raft_ioc_open_for(const char *group, int flags)
 {
 	int fd = rko_device_open(group, flags);
 	struct stat st;
 
-	/* Callers take -ENODEV for a missing group. */
+	/* Callers interpret -ENODEV as a missing group. */
 	if (fd < 0)
 		return fd == -ENODEV ? -ENXIO : fd;
 	if (!fstat(fd, &st) && S_ISCHR(st.st_mode))
@@ -46,9 +46,9 @@ int raft_ioc_open(int flags)
 }
 
 /**
- * raft_ioc_features() - what the module can do
+ * raft_ioc_features() - query the module's features
  * @fd: the device
- * @features: filled (out)
+ * @features: the features (out)
  *
  * Return: 0 or a negative errno.
  */
@@ -85,7 +85,7 @@ bool raft_ioc_is_confined(const char *group)
  * @fd: the device
  * @start: the arguments, @start->size is set here
  *
- * Return: 0 or a negative errno: the group runs, or nothing has changed.
+ * Return: 0 if the node is running, or a negative errno, in which case nothing has changed.
  */
 int raft_ioc_start(int fd, struct raft_ioc_start *start)
 {
@@ -108,7 +108,7 @@ static int name_call(int fd, unsigned long request, const char *name)
 /**
  * raft_ioc_stop() - stop a group at this node
  * @fd: the device
- * @name: of the group, NULL for the only one
+ * @name: the group's name, or NULL for the only group
  *
  * Return: 0 or a negative errno.
  */
@@ -120,7 +120,7 @@ int raft_ioc_stop(int fd, const char *name)
 /**
  * raft_ioc_attach() - attach a file descriptor to a group
  * @fd: the device
- * @name: of the group, NULL for the only one
+ * @name: the group's name, or NULL for the only group
  *
  * Return: 0 or a negative errno.
  */
@@ -133,12 +133,12 @@ int raft_ioc_attach(int fd, const char *name)
  * raft_ioc_propose() - propose one command and wait until it is applied
  * @fd: the device, attached
  * @data: the command
- * @len: its bytes, 1 to RAFT_COMMAND_MAX
+ * @len: the length of @data, 1 to RAFT_COMMAND_MAX
  * @flags: RAFT_PROPOSE_*
- * @timeout_ms: ms, 0 for the time-out of the group
+ * @timeout_ms: the timeout, or 0 for the group's propose timeout
  * @result: index, term and serial (out)
  *
- * Never repeated: after -EINTR the command may be in the log.
+ * Never retries, because the command may be in the log even after -EINTR.
  *
  * Return: 0, or a negative errno; see raft_ioc_unknown().
  */
@@ -173,14 +173,13 @@ int raft_ioc_submit(int fd, struct raft_ioc_propose *p)
  * raft_ioc_batch() - propose several commands and wait until all are applied
  * @fd: the device, attached
  * @commands: the commands; the outcome of each is always filled in (in/out)
- * @n: how many, 1 to RAFT_BATCH_MAX
+ * @n: the number of @commands, 1 to RAFT_BATCH_MAX
  * @flags: RAFT_PROPOSE_*
- * @timeout_ms: ms, for all of them, 0 for the time-out of the group
+ * @timeout_ms: the timeout for the whole batch, or 0 for the group's propose timeout
  *
- * Never repeated.
+ * Never retries.
  *
- * Return: 0, or the negative errno of the first that failed; see
- * raft_ioc_unknown().
+ * Return: 0, or the negative errno of the first failed command; see raft_ioc_unknown().
  */
 int raft_ioc_batch(int fd, struct raft_ioc_command *commands, uint32_t n,
 		   uint32_t flags, uint32_t timeout_ms)
@@ -214,8 +213,8 @@ int raft_ioc_batch(int fd, struct raft_ioc_command *commands, uint32_t n,
 /**
  * raft_ioc_session() - open a session of a client
  * @fd: the device, attached, open for writing
- * @timeout_ms: ms, 0 for the propose timeout of the group
- * @client: its id (out)
+ * @timeout_ms: the timeout, or 0 for the group's propose timeout
+ * @client: the session id (out)
  *
  * Return: 0, or a negative errno; a retry after an unknown outcome is harmless.
  */
@@ -236,7 +235,7 @@ int raft_ioc_session(int fd, uint32_t timeout_ms, uint64_t *client)
  * @fd: the device, attached, open for writing
  * @index: the last applied index
  * @result: the result of the command at @index, or NULL
- * @len: its bytes
+ * @len: the length of @result
  *
  * Return: 0 or a negative errno.
  */
@@ -257,9 +256,9 @@ int raft_ioc_applied(int fd, uint64_t index, const void *result, uint32_t len)
  * raft_ioc_snapshot() - take a snapshot
  * @fd: the device, attached, open for writing
  * @from: file with the state of the state machine
- * @index: last index in it
- * @keep: entries up to there that stay in the log, UINT64_MAX: all
- * @bytes: how many were taken (out)
+ * @index: the last index that the state includes
+ * @keep: how many entries up to @index stay in the log; UINT64_MAX keeps all
+ * @bytes: the number of bytes stored (out)
  *
  * Return: 0 or a negative errno.
  */
@@ -282,7 +281,7 @@ int raft_ioc_snapshot(int fd, int from, uint64_t index, uint64_t keep,
 /**
  * raft_ioc_snapshot_open() - open the current snapshot
  * @fd: the device, attached, open for reading
- * @open: filled in
+ * @open: the result of the ioctl (out)
  *
  * Return: 0 or a negative errno.
  */
@@ -294,15 +293,14 @@ int raft_ioc_snapshot_open(int fd, struct raft_ioc_snapshot_open *open)
 }
 
 /**
- * raft_ioc_wait() - wait for something to be true
+ * raft_ioc_wait() - wait for a condition
  * @fd: the device, attached
  * @what: RAFT_WAIT_*
  * @value: the argument of the condition @what
- * @timeout_ms: ms, 0 to look only, RAFT_WAIT_FOREVER
+ * @timeout_ms: the timeout, 0 to poll, or RAFT_WAIT_FOREVER
  * @result: leader and event counter (out)
  *
- * Return: 0, or a negative errno.  -EINTR is not repeated: the caller's
- * time-out goes on.
+ * Return: 0 or a negative errno.  After -EINTR, the caller may retry with the remaining time.
  */
 int raft_ioc_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 		  struct raft_ioc_wait *result)
@@ -318,8 +316,8 @@ int raft_ioc_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 /**
  * raft_ioc_status() - the state of the attached group
  * @fd: the device, attached
- * @status: filled (out)
- * @peers: room for the members, or NULL; @status->n_peers say how many (out)
+ * @status: the status (out)
+ * @peers: receives @status->n_peers members (out); may be NULL
  *
  * Return: 0 or a negative errno.
  */
@@ -347,9 +345,9 @@ int raft_ioc_status(int fd, struct raft_ioc_status *status,
  * raft_ioc_members() - change the members of the group
  * @fd: the device, attached, open for writing
  * @changes: the membership changes
- * @n: how many
+ * @n: the number of @changes
  * @flags: RAFT_MEMBERS_JOINT, RAFT_MEMBERS_FORCE
- * @timeout_ms: ms, 0 for the propose timeout of the group, RAFT_WAIT_FOREVER
+ * @timeout_ms: the timeout, 0 for the group's propose timeout, or RAFT_WAIT_FOREVER
  * @result: outcome and index (out)
  *
  * Return: 0 or a negative errno; @result->outcome says whether the request took effect.
@@ -369,9 +367,9 @@ int raft_ioc_members(int fd, const struct raft_ioc_change *changes, uint32_t n,
 }
 
 /**
- * raft_ioc_transfer() - have another node lead
+ * raft_ioc_transfer() - transfer the leadership
  * @fd: the device, attached, open for writing
- * @target: node id, 0 for the best
+ * @target: the new leader's id, or 0 for the best candidate
  * @timeout_ms: as in raft_ioc_members()
  * @result: outcome and leader (out)
  *
@@ -388,7 +386,7 @@ int raft_ioc_transfer(int fd, uint32_t target, uint32_t timeout_ms,
 }
 
 /**
- * raft_ioc_fence_arm() - have the machine restart if a service outlives the lead
+ * raft_ioc_fence_arm() - arm the fence, which restarts the machine if a service outlives the lease
  * @fd: the device, attached
  * @token: see struct raft_ioc_fence
  * @term: likewise
@@ -412,9 +410,9 @@ int raft_ioc_fence_arm(int fd, uint64_t token, uint64_t term, uint32_t lease_ms,
 }
 
 /**
- * raft_ioc_fence_disarm() - the service is gone
+ * raft_ioc_fence_disarm() - disarm the fence after the service has stopped
  * @fd: the device, attached
- * @token: of the fence, 0 for any
+ * @token: the fence's token, or 0 for any
  *
  * Return: 0 or a negative errno.
  */
@@ -471,7 +469,7 @@ int raft_ioc_gate(int fd, struct raft_ioc_gate *gate)
  * @timeout_ms: as in raft_ioc_members()
  * @index: the read index, which covers every command acknowledged before the call (out)
  *
- * Return: 0 or a negative errno.  Changes nothing: it may be repeated.
+ * Return: 0 or a negative errno.  A barrier has no side effects, so it is safe to retry.
  */
 int raft_ioc_read(int fd, uint32_t flags, uint32_t timeout_ms, uint64_t *index)
 {
@@ -491,7 +489,7 @@ int raft_ioc_read(int fd, uint32_t flags, uint32_t timeout_ms, uint64_t *index)
  * @fd: the device, attached, open for writing
  * @set: the settings, @set->size is set here
  *
- * Return: 0 or a negative errno: all of them are in force, or none has changed.
+ * Return: 0 if all settings were applied, or a negative errno if none was.
  */
 int raft_ioc_set(int fd, struct raft_ioc_set *set)
 {
@@ -502,10 +500,10 @@ int raft_ioc_set(int fd, struct raft_ioc_set *set)
 /**
  * raft_ioc_join() - have this blank node added to its group
  * @fd: the device, attached, open for writing
- * @via: where a member listens; its id and flags are not looked at
+ * @via: the address of a member; the id and flags are ignored
  * @flags: RAFT_JOIN_*
  * @timeout_ms: as in raft_ioc_members()
- * @result: outcome, and what the member said (out)
+ * @result: the outcome and the member's reply (out)
  *
  * Return: 0 or a negative errno; @result->outcome says whether the request took effect.
  */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ioc.h - /dev/raft as C functions, and what its errors mean in words.
+ * ioc.h - wrappers for the ioctls of /dev/raft, and their error messages.
  *
- * One function per ioctl of <linux/raft.h>, none with state of its own.  An
- * error is a negative errno; a call that a signal interrupted is repeated only
- * where nothing was proposed.
+ * There is one stateless function per ioctl of <linux/raft.h>.  Errors are negative errnos.  No
+ * function retries after -EINTR.
  */
 #ifndef _RAFT_IOC_H
 #define _RAFT_IOC_H

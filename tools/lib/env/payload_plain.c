@@ -5,8 +5,8 @@
 #include "core/raft_core.h"
 
 /**
- * raft_payload_get() - the core takes a reference
- * @payload: bytes
+ * raft_payload_get() - take a reference; a no-op here
+ * @payload: a plain buffer
  */
 void raft_payload_get(void *payload)
 {
@@ -14,8 +14,8 @@ void raft_payload_get(void *payload)
 }
 
 /**
- * raft_payload_put() - the core gives a reference back
- * @payload: bytes
+ * raft_payload_put() - drop a reference; a no-op here
+ * @payload: a plain buffer
  */
 void raft_payload_put(void *payload)
 {
@@ -23,8 +23,8 @@ void raft_payload_put(void *payload)
 }
 
 /**
- * raft_payload_bytes() - where the core writes a configuration
- * @payload: bytes
+ * raft_payload_bytes() - get the buffer into which the core writes a configuration
+ * @payload: the payload
  *
  * Return: @payload, which is a plain buffer.
  */
