@@ -2,8 +2,9 @@
 /*
  * raftko.h - run a replicated state machine on a group of raft.ko.  See raftko(3).
  *
- * Threads take turns with a struct raftko: an overlapping call returns -EBUSY.  A replica belongs
- * to the first process that runs it: any other gets -ECHILD.  A client also works in a child.
+ * Only one thread at a time may use a struct raftko: a concurrent call returns -EBUSY.  A replica
+ * is bound to the first process that runs it; others get -ECHILD.  A client also works after
+ * fork().
  *
  * All callbacks run inside raftko_process().  They may make requests, but must not wait or call
  * raftko_close().  Errors are negative errnos, and raftko_why() explains them.  The library never
@@ -39,13 +40,14 @@ struct raftko_position;
 
 /**
  * struct raftko_command - a committed command
- * @data: valid during the call, and not aligned.  A NUL follows, which @len does not count
+ * @data: the command; unaligned, and valid only during the call.  A NUL follows, not counted
+ *	in @len
  * @len: bytes of @data
- * @index: of its log entry.  Packed commands share an index
- * @term: of its log entry
+ * @index: the index of its log entry.  Packed commands share an index
+ * @term: the term of its log entry
  * @part: position in a packed entry, from 1; 0 if the command is not packed
  * @session: the id of its session, or 0
- * @number: of the command in @session
+ * @number: the command's sequence number in @session
  *
  * A restore or a recovery keeps all fields, with one exception: @session and @number become 0 if
  * the backup is from 0.2 or older, or if only retries had kept the session among the 1024 most
@@ -68,8 +70,8 @@ struct raftko_command {
  * @term: current term
  * @first: first index in the log
  * @last: last index in the log, which may not be committed
- * @applied: last index that the state machine has applied.  A client gets the index of the
- *	kernel if its node knows of no state machine, or has an old module
+ * @applied: last index that the state machine has applied.  A client gets the kernel's applied
+ *	index if its node knows of no state machine, or has an old module
  * @snapshot: last index in the node's snapshot, 0 if there is none
  * @node: id of this node
  * @leader: id of the leader, 0 if unknown
@@ -93,7 +95,7 @@ struct raftko_status {
 #define RAFTKO_LEARNER		0x1
 #define RAFTKO_WITNESS		0x2
 #define RAFTKO_LOG_FULL		0x4
-#define RAFTKO_REMOVED		0x8	/* a former member, by the log that it has so far */
+#define RAFTKO_REMOVED		0x8	/* a former member, according to its local log */
 
 /**
  * struct raftko_machine - your state machine; the fields after @load are optional
@@ -109,7 +111,7 @@ struct raftko_status {
  * @leader_changed: the leader or the term has changed.  A new leader's state may lag, so pass a
  *	barrier before you trust it
  * @warn: reports a problem that the library retries.  Without it, a failed snapshot is fatal
- * @snapshot_dir: for the temporary file of a snapshot.  Default: $TMPDIR, /var/tmp or /tmp
+ * @snapshot_dir: directory for a snapshot's temporary file.  Default: $TMPDIR, /var/tmp or /tmp
  * @pending_max: bytes of all unfinished requests, beyond which a request returns -EAGAIN.
  *	Default: 64 MiB
  * @flags: RAFTKO_PACK, RAFTKO_LOAD_RAW, RAFTKO_SAVE_RAW, RAFTKO_SAVE_PAUSES
@@ -142,7 +144,7 @@ struct raftko_machine {
 #define RAFTKO_SAVE_LATER	1
 
 /*
- * Name the @group: NULL selects whichever group runs alone at this moment.  @state must be empty.
+ * Prefer to name the @group: NULL selects the only group running now.  @state must be empty.
  * A NULL @m opens a client of the local state machine.  Even after an error, pass *@r to
  * raftko_why() and raftko_close().
  */
@@ -178,7 +180,7 @@ enum raftko_outcome {
  * struct raftko_reply - how a request ended
  * @outcome: see above
  * @error: the reason for any outcome but RAFTKO_DONE, as a negative errno
- * @index: of the command or the barrier, or the id of a new session; 0 if unknown
+ * @index: the log index of the command or barrier, or the id of a new session; 0 if unknown
  * @result: valid during the call.  A NUL follows, which @len does not count
  * @len: bytes of @result
  * @part: as in struct raftko_command
@@ -197,10 +199,10 @@ struct raftko_reply {
  * @size: sizeof this structure
  * @done: called exactly once, after the request has returned 0.  For a command, it runs directly
  *	after apply, or after commit if the state machine has that function
- * @arg: for @done
- * @timeout_ms: 0 for 30000
+ * @arg: passed to @done
+ * @timeout_ms: the timeout, or 0 for the default of 30 s
  * @session: from raftko_session(), or 0.  A retry on any node gets the original result
- * @number: of the command in @session, from 1.  A session has one command in flight
+ * @number: the sequence number in @session, from 1.  A session has one command in flight
  * @flags: RAFTKO_LEASE, RAFTKO_NO_RESULT, RAFTKO_SAME_COMMAND
  * @history: raftko_history() after @session was opened, or 0.  Another history returns -ESTALE
  */
@@ -217,16 +219,16 @@ struct raftko_request {
 
 #define RAFTKO_LEASE		0x1	/* a barrier may rely on the leader's lease */
 #define RAFTKO_NO_RESULT	0x2	/* a client does not wait for the state machine */
-#define RAFTKO_SAME_COMMAND	0x8	/* -EEXIST if this node knows of other bytes as @number */
+#define RAFTKO_SAME_COMMAND	0x8	/* -EEXIST if this node saw @number with other data */
 
 /* These three never wait.  Commands are copied, and keep their order. */
 int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q);
 /* In @done, the state includes every command that was acknowledged anywhere before this call. */
 int raftko_barrier(struct raftko *r, const struct raftko_request *q);
 int raftko_session(struct raftko *r, const struct raftko_request *q);
-/* Names the group's log with 63 bits.  After a restore the name differs, but session ids repeat. */
+/* Gets the 63-bit id of the log's history.  A restore changes it, while session ids may repeat. */
 int raftko_history(struct raftko *r, uint64_t *history);
-/* Proposes, and runs the loop until the reply, which lasts until the thread's next such call. */
+/* Proposes, and runs the loop until the reply, which is valid until the thread calls this again. */
 const struct raftko_reply *raftko_call(struct raftko *r, const void *data, size_t len,
 				       const struct raftko_request *q);
 
