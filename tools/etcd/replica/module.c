@@ -14,7 +14,7 @@
 
 #define WAIT_POLL_US	250000
 
-/* Two files, because a backup runs in another thread. */
+/* Separate descriptors, because a backup runs in another thread. */
 static int status_fd, backup_fd;
 
 /* Returns a descriptor or a negative errno. */
@@ -28,7 +28,7 @@ static int group_open(int flags)
 	return error ?: fd;
 }
 
-/* Waiting does not help against missing permissions, which raftko_open() will explain. */
+/* A permission error does not count: waiting would not fix it, and raftko_open() reports it. */
 static bool group_is_down(void)
 {
 	struct raft_ioc_status status;
@@ -65,7 +65,7 @@ bool module_status(struct raft_ioc_status *status, struct raft_ioc_peer peers[RA
 	return !raft_ioc_status(status_fd, status, peers);
 }
 
-/* Blocks. */
+/* Blocks until the backup has finished. */
 int module_backup(struct backup_job *job)
 {
 	job->device = backup_fd;
