@@ -132,14 +132,17 @@ static bool will_fill(const struct ctl_snapshot *snap)
 
 static void filling_print(FILE *out, const char *group)
 {
+	const char *operand = group;
 	char path[PATH_MAX];
 
-	if (raft_conf_path(group, path, sizeof(path)) || access(path, F_OK))
+	if (raft_conf_path(group, path, sizeof(path)) || access(path, F_OK)) {
 		strcpy(path, "the configuration file");
+		operand = "FILE";
+	}
 	fprintf(out,
 		"  NOTE     the log will be full one day: raftctl resize, or set RetainEntries\n"
-		"           in %s on each node, and run raftctl sync\n"
-		"           (RetainEntries only if no node runs a state machine)\n", path);
+		"           in %s on each node, and run raftctl sync %s\n"
+		"           (RetainEntries only if no node runs a state machine)\n", path, operand);
 }
 
 /* Warn if the log is full, or will fill up because nothing compacts it. */
