@@ -70,7 +70,7 @@ debug_kernel() {
 has_headers() {
 	local why rc=0
 	why=$($lab/kernel.sh headers "$2" 2>&1 >/dev/null) || rc=$?
-	[ $rc != 4 ] || tap_skip "$1" "${why##*$'\n'}"
+	[ $rc != 4 ] || tap_missing "$1" "a kernel: ${why##*$'\n'}"
 	[ $rc != 4 ]
 }
 

@@ -17,7 +17,7 @@ s390x) kernel=stock-s390x machine=s390x page=4096 cipher=XChaCha20-Poly1305 ;;
 *) die "usage: foreign.sh arm64|s390x" ;;
 esac
 run "$LAB/kernel.sh" $kernel
-[ "$rc" != 4 ] || { tap_skip "$arch" "$(tail -n 1 "$tmp/err")"; tap_done; }
+[ "$rc" != 4 ] || { tap_missing "$arch" "a kernel: $(tail -n 1 "$tmp/err")"; tap_done; }
 sysroot=$("$LAB/sysroot.sh" "$arch") || exit
 out=build/ports/$arch
 

@@ -16,7 +16,7 @@ from_conda() {
 	run "$LAB/conda.sh" "${@:2}"
 	case $rc in
 	0) prefix=$(<"$tmp/out"); return ;;
-	4) tap_skip "$1" "$(tail -n 1 "$tmp/err")" ;;
+	4) tap_missing "$1" "a package: $(tail -n 1 "$tmp/err")" ;;
 	*) tap_fail "$1" "$tmp/err" ;;
 	esac
 	return 1
