@@ -51,7 +51,10 @@ static int end_await(const char *name, uint32_t id, bool (*remains)(const char *
 	return CTL_FAILED;
 }
 
-/* Fail if the service is stuck stopping.  Its keeper must then stay, to prevent a failover. */
+/*
+ * Fail if the service is stuck while stopping.  Its keeper must then keep running, because the
+ * keeper makes the next leader wait before that node starts a second instance.
+ */
 int ctl_service_stuck_check(const char *name, uint32_t id)
 {
 	return end_await(name, id, is_stopping);

@@ -24,7 +24,10 @@
 /* Renew and announce with exponential backoff, because the first packets may be lost. */
 #define PAUSE_MS	200
 #define PAUSE_MS_MAX	10000
-/* A full queue or a lapse of the lease can make a few announcements fail. */
+/*
+ * An address counts as faulty after this many failed renewals in a row.  A few failures are
+ * harmless: a full send queue or a short gap in the lease can cause them.
+ */
 #define FAILURES_MAX	4
 
 #define ARP_IGNORE_OTHER_SUBNETS	2
@@ -111,7 +114,10 @@ static bool route_diverts(const struct lead *l, const struct lead_address *a)
 	return false;
 }
 
-/* Refuse a missing interface, and an address of this machine or a member.  Returns an exit code. */
+/*
+ * Refuse a floating address if its interface is missing, or if the address already belongs to this
+ * machine or to another member.  Returns an exit code.
+ */
 int lead_address_check(const struct lead *l)
 {
 	const struct lead_address *a;
@@ -154,7 +160,11 @@ static int arp_ignore_of(const char *interface)
 	return value;
 }
 
-/* With arp_ignore=2, a /32 answers only within the network of another address of its interface. */
+/*
+ * Warn if the arp_ignore sysctl will suppress ARP replies for the floating address.  The address is
+ * added as a /32, so with arp_ignore=2 Linux replies only to hosts that share a subnet with another
+ * address of the interface.
+ */
 static void arp_ignore_warn(const struct lead_address *a, const struct lead_survey *survey)
 {
 	int all = arp_ignore_of("all"), own = arp_ignore_of(a->interface), value = MAX(all, own);
@@ -164,7 +174,7 @@ static void arp_ignore_warn(const struct lead_address *a, const struct lead_surv
 			 a->text, value, a->interface);
 }
 
-/* Warn of an address that its neighbours may not reach. */
+/* Warn if other hosts on the link may be unable to reach a floating address. */
 void lead_address_doubt(const struct lead *l)
 {
 	const struct lead_address *a;
@@ -195,7 +205,10 @@ bool ctl_address_floats(const struct raft_ioc_member *m, const char *interface)
 	return !lead_netlink_survey(&a, &survey) && survey.prefix;
 }
 
-/* Keep two services from deleting each other's address.  Returns an exit code. */
+/*
+ * Lock each floating address, so that two services on this machine cannot share an address and
+ * delete it from under each other.  Returns an exit code.
+ */
 int lead_address_lock(struct lead *l)
 {
 	char addr[INET6_ADDRSTRLEN], name[NAME_MAX];
@@ -221,7 +234,11 @@ static uint8_t added_prefix(const struct lead_address *a)
 	return a->family == AF_INET ? 32 : a->prefix;
 }
 
-/* A command may finish its requests after a transfer, because the next leader waits for it. */
+/*
+ * Install the gate, the packet filter that blocks the floating addresses when the lease ends.
+ * After a leadership transfer, the service's command gets @drain_ms to finish its requests.  That
+ * is safe because the next leader waits for the command to stop.
+ */
 static int gate_install(struct lead *l)
 {
 	struct raft_ioc_gate gate = {
@@ -277,7 +294,10 @@ static int address_ensure(struct lead *l, struct lead_address *a, bool due)
 	int ret = 0;
 
 	lead_netlink_survey(a, &survey);
-	/* After a network restart, re-add the address so that it is not the preferred source. */
+	/*
+	 * After a network restart, the floating address may precede the machine's own address, and
+	 * so become the preferred source.  Delete it and add it again, to put it last.
+	 */
 	if (survey.ahead && survey.has_own && !lead_netlink_delete(a, survey.prefix))
 		survey.prefix = 0;
 	due |= !survey.prefix;
@@ -326,15 +346,19 @@ int lead_address_add(struct lead *l)
 }
 
 /*
- * Note changes of the links.  With @renew, which needs the claim and a lease, also keep the
- * addresses on their interfaces.  Returns CTL_FAILED if an address is lost and cannot be added.
+ * Poll the state of the links.  If @renew is set, also renew the floating addresses and restore
+ * missing ones.  The caller may set @renew only while this node holds the service and a lease.
+ * Returns CTL_FAILED if an address is missing and cannot be added.
  */
 int lead_address_watch(struct lead *l, bool renew)
 {
 	bool due, announce, changed = lead_link_poll(l, &announce);
 	struct lead_address *a;
 
-	/* The neighbours may have missed announcements while the gate or the link was down. */
+	/*
+	 * Announce again as soon as possible.  Neighbours may have missed the announcements while
+	 * the link was down, or while the addresses were blocked for lack of a lease.
+	 */
 	if (!renew || announce)
 		renew_at_once(l);
 	due = raft_clock_ns() >= l->renew_at;

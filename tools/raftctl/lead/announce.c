@@ -50,7 +50,10 @@ static int arp_announce(const struct lead_address *a, const uint8_t mac[ETH_ALEN
 	return 0;
 }
 
-/* Hosts drop a default router whose advertisement lacks this flag (RFC 4861, 7.2.5). */
+/*
+ * Return the Router flag if the interface forwards packets.  Hosts stop using a default router
+ * whose neighbour advertisement lacks that flag (RFC 4861, 7.2.5).
+ */
 static uint32_t router_flag(const struct lead_address *a)
 {
 	char path[64 + IF_NAMESIZE];

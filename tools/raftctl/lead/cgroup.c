@@ -109,7 +109,10 @@ static bool is_empty(const struct lead_node *node, const char *events)
 	return n > 0 && strstr(text, "populated 0");
 }
 
-/* Has the last process gone, with its files and mounts?  True if there is no control group. */
+/*
+ * Have all processes of the service exited, and so released their files and mounts?  Also true if
+ * the control group does not exist.
+ */
 bool lead_cgroup_empty(const struct lead_node *node)
 {
 	return is_empty(node, "cgroup.events");
@@ -190,7 +193,10 @@ int lead_cgroup_lock(struct lead_node *node)
 	char path[NAME_MAX];
 	ssize_t n;
 
-	/* A guard keeps the lock until it has ended the service of a dead keeper. */
+	/*
+	 * If the previous keeper has died, its guard process holds this lock until it has stopped
+	 * the service.
+	 */
 	snprintf(path, sizeof(path), "%s.%u.lead", node->name, st->node_id);
 	node->lock = lead_lock(node, path);
 	if (node->lock == -EBUSY)

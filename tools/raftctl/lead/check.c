@@ -14,7 +14,10 @@
 #define TIMEOUT_S	2
 #define UNKILLABLE_S	6
 
-/* A command gets a grace period.  Without a command, the node is unfit until a check passes. */
+/*
+ * Reset the health check.  A service with a command counts as healthy during the --start grace
+ * period.  A service without a command counts as unhealthy until its check passes.
+ */
 void lead_check_reset(struct lead *l)
 {
 	struct lead_check *c = &l->check;
@@ -86,9 +89,10 @@ static void discard_check(struct lead_check *c)
 }
 
 /*
- * If the keeper has stalled for as long as the check needs to detect a failure, the node is unfit
- * until a new check passes.  A service with a command is exempt: the expired fitness report would
- * already have caused a failover if another node were available.
+ * Discard the health check's result if the keeper has stalled for long enough to miss a failure.
+ * The node is then unfit until a new check passes.  A service with a command is exempt: the node's
+ * fitness report expired during the stall, so the service would already have failed over if another
+ * node were available.
  */
 static void expire_verdict(struct lead *l)
 {

@@ -40,7 +40,10 @@ static void first_answer(const struct lead_node *node, const struct lead_probe *
 				   sizeof(addr)), mac_text(p->answers[i].mac[0], mac));
 }
 
-/* Check whether a local program, such as keepalived, has added an address.  Probes miss that. */
+/*
+ * Check whether another local program, such as keepalived, has added a floating address.  Network
+ * probes cannot detect a conflict on this machine itself.
+ */
 static void note_own_machine(const struct lead_node *node, struct lead_probe *p)
 {
 	const struct lead_address *a;
@@ -142,7 +145,10 @@ static void answers_judge(const struct lead *l, const struct lead_address *a,
 			 a->text, holder, a->interface);
 }
 
-/* For --enable: probe once, and warn of any answer that is not the holder's. */
+/*
+ * For --enable: probe the floating addresses once, and warn if a machine answers that does not run
+ * the service.
+ */
 void lead_conflict_warn(struct lead *l)
 {
 	uint32_t holder = other_holder(l);

@@ -10,7 +10,11 @@
 /* An election is normally over within this many election timeouts. */
 #define ELECTION_TIMEOUTS	3
 
-/* Call on the holder after lead_look().  Even a failed transfer gives up the lease. */
+/*
+ * Record whether the lease has expired, which suggests a partition.  Ignore an expiry after a
+ * leadership transfer began, because even a failed transfer gives up the lease.  Call this after
+ * lead_look(), on the node that runs the service.
+ */
 void lead_contact_observe_lease(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
@@ -36,7 +40,10 @@ void lead_contact_observe_leader(struct lead *l)
 		c->cut_off = c->lease_expired || now - c->leaderless_since > election;
 		return;
 	}
-	/* If the leader returns in the same term, no election explains its absence. */
+	/*
+	 * If the leader reappears in the same term, no election took place.  So this node must have
+	 * been cut off while it knew no leader.
+	 */
 	c->cut_off = c->lease_expired || (c->leaderless_since && st->term == c->leader_term);
 	c->lease_expired = false;
 	c->leaderless_since = 0;

@@ -28,7 +28,10 @@ struct process_table {
 	size_t n;
 };
 
-/* Processes that predate the keeper.  It may have inherited some as children from a shell. */
+/*
+ * The processes that existed when the keeper started.  They are not part of the service, even if
+ * the keeper has inherited them as children from a shell.
+ */
 static struct process_table older;
 
 static int compare_pids(const void *a, const void *b)
@@ -43,7 +46,7 @@ static struct process *find_process(const struct process_table *t, pid_t pid)
 	return t->n ? bsearch(&key, t->all, t->n, sizeof(key), compare_pids) : NULL;
 }
 
-/* Unlike "stat", "status" does not block on a process that hangs in execve(2). */
+/* Read /proc/PID/status, because /proc/PID/stat blocks if the process hangs in execve(2). */
 static bool read_process(struct process *p)
 {
 	char text[256];
@@ -90,7 +93,7 @@ static bool belongs_to_service(const struct lead_node *node, const struct proces
 {
 	size_t depth;
 
-	/* The table is not read atomically, so reused pids could form a cycle. */
+	/* Limit the depth: /proc is not read atomically, so reused pids could form a cycle. */
 	for (depth = 0; p && p->parent != node->keeper && depth < t->n; depth++)
 		p = find_process(t, p->parent);
 	if (!p || p->parent != node->keeper || p->pid == node->guard.pid)

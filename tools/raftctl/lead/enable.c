@@ -93,7 +93,10 @@ int lead_enable(struct lead *l, const struct lead_options *opt)
 		lead_conflict_warn(l);
 		lead_saved_read(lead_saved_path(l->node.name), &saved);
 		lead_saved_read(lead_running_path(l->node.name), &running);
-		/* The operator may be logged in through the floating address. */
+		/*
+		 * Survive a hangup: the operator may be logged in through the floating address,
+		 * which goes away when the service stops.
+		 */
 		signal(SIGHUP, SIG_IGN);
 		code = switch_options(l, saved, running, text);
 	}

@@ -15,8 +15,9 @@
 #define REPORT_VALID_MS		3000
 
 /*
- * A command that fails its check is stopped before the node hands over, because it might be blocked
- * in disk I/O and write again later.  A fence prevents that, so a fenced node hands over at once.
+ * Should this node report its service as failing, so that the leadership moves?  A command's failed
+ * health check counts only with --fence.  Without a fence, the command must be stopped first,
+ * because it might be blocked in disk I/O and write again after the failover.
  */
 static bool is_failing(const struct lead *l)
 {
@@ -101,7 +102,10 @@ int lead_fit_open(struct lead *l)
 	return CTL_OK;
 }
 
-/* Repeat the last report.  A caller that is about to block passes its timeout as @extra_ms. */
+/*
+ * Report this node's current rank to the kernel again.  A caller that is about to block passes its
+ * timeout as @extra_ms, so that the report does not expire in the meantime.
+ */
 void lead_fit_report(const struct lead *l, uint32_t extra_ms)
 {
 	uint32_t flags = l->rank == LEAD_FIT ? RAFT_FIT_YES : l->rank << RAFT_FIT_RANK_SHIFT;

@@ -42,7 +42,10 @@ static void guard_harden(void)
 	close(fd);
 }
 
-/* Clean up after a dead keeper.  The locks hold off the next keeper until that is done. */
+/*
+ * Clean up after a dead keeper.  The guard holds the keeper's lock files during the cleanup, so
+ * that no new keeper can start.
+ */
 static void guard_clean(struct lead_node *node)
 {
 	const struct lead_address *a;

@@ -14,9 +14,16 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define NO_LINK_MS	10000	/* equals the default --hook-timeout, so never shortens it */
+/*
+ * The time limit for --pre-down while a link is down, unless --stop is longer.  It equals the
+ * default --hook-timeout, so it affects only users who have raised that timeout.
+ */
+#define NO_LINK_MS	10000
 #define RETRY_NS	(10 * RAFT_NS_PER_S)
-/* Shorter than both the kernel's limit for delaying a transfer and the address lifetime. */
+/*
+ * The longest time for --pre-down.  The hook must end before the kernel stops delaying the
+ * leadership transfer, and before the lifetime of the floating addresses expires.
+ */
 #define PRE_DOWN_MS_MAX	45000
 
 /* systemd sets no HOME for the unit, but cloud tools need it to find their credentials. */
@@ -112,7 +119,7 @@ static void collect_hook(struct lead *l, bool cancelled)
 	h->running = NULL;
 }
 
-/* Forget the hooks of the previous claim. */
+/* Forget the hook results from the previous run of the service. */
 void lead_hook_reset(struct lead *l)
 {
 	l->hooks.succeeded = false;
@@ -121,8 +128,9 @@ void lead_hook_reset(struct lead *l)
 }
 
 /*
- * Rerun --post-up when an address or a link returns, because its routes are gone.  Delay the rerun
- * if the hook is running: a hook that restarts the link would otherwise loop.
+ * Rerun --post-up when an address or a link comes back, because any routes that the hook added
+ * through it are gone.  Delay the rerun if the hook is still running: a hook that restarts the link
+ * would otherwise trigger itself in a tight loop.
  */
 static void repeat_after_return(struct lead *l)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * keeper.h - the state of the keeper, shared by the files of "raftctl lead".
+ * keeper.h - the state of the keeper, the "raftctl lead" process that starts and stops a service.
  */
 #ifndef _RAFTCTL_KEEPER_H
 #define _RAFTCTL_KEEPER_H
@@ -15,12 +15,14 @@
 #define LEAD_FALL		3	/* the default of --fall */
 #define LEAD_CONFLICT_MAX	64	/* an IP address, a comma and a MAC address */
 #define LEAD_ANSWERS_MAX	4
-#define LEAD_PROBE_STEP_MS	1000	/* Linux delays proxy ARP replies by up to 800 ms */
+/* How long a probe waits for replies.  Linux delays proxy ARP replies by up to 800 ms. */
+#define LEAD_PROBE_STEP_MS	1000
 
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
 #define LEAD_AGAIN		(-1)	/* the keeper goes on, as after a loss of leadership */
 #define LEAD_NOT_FOUND		127	/* as in a shell */
-#define LEAD_KILLED		128	/* plus the signal */
+/* As in a shell, a command that a signal has killed yields 128 plus the signal number. */
+#define LEAD_KILLED		128
 
 /**
  * struct lead_check - the health check, see check.c
@@ -97,9 +99,9 @@ struct lead_traits {
 
 /**
  * struct lead_report - the state of the service under one claim, see report.c
- * @claim: index of the claim; 0 if it is released or unknown
+ * @claim: log index of the holder's claim to the service; 0 if the claim is released or unknown
  * @term: its term
- * @node: the holder
+ * @node: the holder, which is the node that runs the service
  * @up: --post-up has succeeded and the check has passed once
  * @conflict: "ADDRESS,MAC" of another machine that answers for an address, or ""
  * @stopping: a stop has begun; this is the last report of the claim
@@ -120,7 +122,8 @@ struct lead_report {
  * @gateway: a machine that answers for every address was ignored
  * @n: the number of machines
  * @mac: their MAC addresses
- * @decoys: per machine, a bitmask of the decoy addresses for which it also answered
+ * @decoys: per machine, a bit for each decoy that it answered for.  A decoy is an unrelated address
+ *	that is probed to recognize gateways
  */
 struct lead_answers {
 	struct lead_link link;
@@ -132,11 +135,11 @@ struct lead_answers {
 };
 
 /**
- * struct lead_probe - the search for other holders, see probe.c and conflict.c
+ * struct lead_probe - the search for other machines that use a floating address, see probe.c
  * @step: the steps taken; 0 between probes
  * @answers: the replies for each floating address
  * @due: the time of the next step
- * @streak: consecutive probes that contradict the report
+ * @streak: consecutive probes whose result differs from the conflict that was last reported
  */
 struct lead_probe {
 	unsigned int step;
@@ -221,8 +224,8 @@ struct lead_log {
 
 /**
  * struct lead_turn - the state of a keeper without a claim; times are CLOCK_MONOTONIC ns
- * @term: the last term in which this keeper has committed a "here" line
- * @here_at: when it did so
+ * @term: the last term in which this keeper has announced itself with a "lead here" log entry
+ * @here_at: when that entry was committed
  * @idle_since: since when the leader has been unable to run the service; 0 if it is able
  * @patience_ms: idle time before the keeper requests a leadership transfer; 0 until the wait begins
  */
@@ -256,7 +259,8 @@ enum lead_phase {
 	LEAD_PHASE_SERVING,
 	LEAD_PHASE_PRE_DOWN,
 	LEAD_PHASE_EXITING,	/* the command has been asked to exit */
-	LEAD_PHASE_KILLING,	/* until all processes exit; there is no time limit */
+	/* The keeper kills the service's processes until all have exited, with no time limit. */
+	LEAD_PHASE_KILLING,
 };
 
 /**
@@ -349,8 +353,9 @@ struct lead {
 };
 
 /*
- * The fencing token of the claim at log index @claim.  A restored group reuses indexes, so add the
- * time of the restore in microseconds.  Otherwise the token is the index, as in older keepers.
+ * Return the fencing token for the claim at log index @claim.  Tokens must grow, but a group that
+ * was restored from a backup reuses log indexes.  Such a group therefore adds the time of the
+ * restore, in microseconds.  In any other group the token is the index, as in older versions.
  */
 static inline unsigned long long lead_token(const struct lead *l, uint64_t claim)
 {

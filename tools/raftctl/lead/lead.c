@@ -118,7 +118,10 @@ static int keeper_run(struct lead *l, const struct lead_options *opt)
 	lead_saved_note_running(l->node.name, NULL);
 	if (lead_exit_signal)
 		lead_record_forget_failures(&l->node.snap.st);
-	/* Without systemd, --disable leaves the keeper running, so delete the record now. */
+	/*
+	 * Without systemd, --disable deletes the saved options but leaves the keeper running.  In
+	 * that case the keeper deletes its own state file when it exits.
+	 */
 	if (opt->saved && access(lead_saved_path(l->node.name), F_OK))
 		lead_record_delete(l->node.name, l->node.snap.st.node_id);
 	return signal_die(code);

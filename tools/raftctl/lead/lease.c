@@ -77,7 +77,9 @@ bool lead_look(struct lead_node *node)
 	}
 	if (!lead_has_lease(&node->snap))
 		return false;
-	/* Cap the lease at the duration that this node's claim allowed for. */
+	/*
+	 * Cap the lease at @longest_ms, because other nodes base their failover wait on that cap.
+	 */
 	until = now + (st->lease_left_ns < most ? st->lease_left_ns : most);
 	if (st->term == node->lease->term && until > node->lease->until)
 		node->lease->until = until;
@@ -90,7 +92,10 @@ bool lead_look(struct lead_node *node)
  */
 void lead_enforce(struct lead_node *node)
 {
-	/* Read the token first: the keeper may make a new claim while the guard runs this. */
+	/*
+	 * Read the fence's token first.  The keeper may arm a new fence while the guard process
+	 * runs this function, and the guard must not disarm that new fence.
+	 */
 	uint64_t fence = node->lease->fence;
 	/* Expiry of the last lease whose processes have all exited. */
 	static uint64_t cleared;
@@ -115,7 +120,10 @@ void lead_enforce(struct lead_node *node)
 		lead_fence_disarm(node, fence);
 }
 
-/* Another node may start the service meanwhile, so the kernel's log gets this message too. */
+/*
+ * Report processes that survive SIGKILL.  Another node may start a second instance of the service
+ * while they exist, so write the warning to the kernel log too.
+ */
 static void report_unkillable(const struct lead_node *node)
 {
 	static const char text[] = "has processes that cannot be killed";

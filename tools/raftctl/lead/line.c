@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * line.c - proposes the lines of log.c, for the keeper and for the guard.
+ * line.c - proposes the log entries ("lines") of raftctl lead. log.c describes their format.
  */
 #include "node.h"
 
 #include <errno.h>
 #include <stdarg.h>
 
-/* The proposal timeout covers an election but no more, because the caller must resume polling. */
+/*
+ * Return the timeout for a proposal.  It is long enough to span an election, but no longer, because
+ * the caller cannot poll the group's status while it waits.
+ */
 uint32_t lead_line_timeout_ms(const struct lead_node *node)
 {
 	return 2 * node->snap.st.election_timeout_ms + 1000;
 }
 
-/* Returns the line's index, a negative errno, or 0 if @term is set and the entry's term differs. */
+/*
+ * Propose a log entry and wait for its commit.  Returns the entry's index or a negative errno.
+ * Returns 0 if @term is nonzero and the entry was appended in another term.
+ */
 int64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...)
 {
 	struct raft_ioc_propose result;
@@ -33,7 +39,10 @@ int64_t lead_line_propose(const struct lead_node *node, uint64_t term, const cha
 	return term && result.term != term ? 0 : result.index;
 }
 
-/* Ignore a timeout: the kernel keeps retrying, and without a release the next leader just waits. */
+/*
+ * Propose a release of the entry at index @line.  A timeout is harmless: the kernel keeps retrying,
+ * and if the release never commits, the next leader only waits longer before it starts the service.
+ */
 void lead_line_release(const struct lead_node *node, uint64_t line)
 {
 	lead_line_propose(node, 0, "lead release line=%llu", (unsigned long long)line);

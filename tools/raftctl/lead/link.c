@@ -14,7 +14,10 @@ struct uplinks {
 	bool work;
 };
 
-/* Count a bridge's uplinks.  A tap or veth that is newer than the bridge belongs to a guest. */
+/*
+ * Note whether a bridge port is a working uplink.  A tap or veth device that was created after the
+ * bridge is assumed to lead to a VM or a container, so it is not an uplink.
+ */
 static void count_port(const struct lead_link *port, void *arg)
 {
 	bool virtual = !strcmp(port->kind, "tun") || !strcmp(port->kind, "veth");
@@ -26,7 +29,10 @@ static void count_port(const struct lead_link *port, void *arg)
 	uplinks->work |= port->running && !port->blocked;
 }
 
-/* Guest ports keep a bridge and its VLANs up after the uplink fails, so check the uplinks too. */
+/*
+ * Can clients reach this machine over @link?  A bridge and its VLANs stay up while any port is up,
+ * even a port that leads only to a local VM or container.  So for a bridge, also check its uplinks.
+ */
 static bool link_works(struct lead *l, struct lead_link link)
 {
 	struct uplinks uplinks = { };
@@ -55,7 +61,10 @@ static struct lead_link look_at(struct lead *l, const char *interface)
 	return link;
 }
 
-/* Returns true if the neighbours may have missed an announcement, or have an old MAC address. */
+/*
+ * Refresh the state of all watched interfaces.  Returns true if the floating addresses must be
+ * announced again, because a link went up or down or changed its MAC address.
+ */
 static bool look_at_all(struct lead *l)
 {
 	const char *before = l->no_link, **name;
@@ -114,7 +123,10 @@ bool lead_link_poll(struct lead *l, bool *announce)
 {
 	bool changed = l->events_fd && lead_netlink_events(l->events_fd, note_down, l);
 
-	/* Retry a query that ran out of memory, because no event will trigger that. */
+	/*
+	 * Also query the links if the last query failed, as for lack of memory.  No netlink event
+	 * would trigger that retry.
+	 */
 	*announce = (changed || l->no_link || l->links_unknown) && look_at_all(l);
 	return changed;
 }

@@ -45,8 +45,9 @@
 #define MARGIN_MS	1000
 
 /*
- * Trust a lease for at most this long after reading it, because a leader may give it up early.  The
- * next leader relies on this cap if it does not know this node's election timeout.
+ * Trust a lease for at most this long after reading it from the kernel, because a leader may give
+ * up its lease early.  The next leader computes its failover wait from this cap if it does not know
+ * this node's election timeout.
  */
 #define LEASE_MS_MAX	1000
 
@@ -78,7 +79,10 @@ static bool report_take(struct lead_log *log, const char *text, uint64_t record_
 	report.stopping = strstr(text, " stopping=1");
 	log->report = report;
 	log->given_up = report.stopping;
-	/* The claim has been compacted, and the report is the only sign of its keeper. */
+	/*
+	 * If compaction has dropped the claim from the log, this report is the only evidence that a
+	 * keeper runs on the leader.
+	 */
 	if (!log->claim && !log->present) {
 		log->present = claim;
 		log->present_term = term;
@@ -242,7 +246,10 @@ uint64_t lead_log_here(struct lead *l)
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
 
-/* The failover wait: the election timeout or a longer @lease_ms, plus the time to stop. */
+/*
+ * Return how long a new leader must wait before it starts the service.  The wait covers the old
+ * lease (the election timeout or @lease_ms, whichever is longer) and the time to stop the service.
+ */
 static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 {
 	uint64_t ms = (uint64_t)MAX(l->node.snap.st.election_timeout_ms, lease_ms) +
@@ -252,7 +259,10 @@ static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 	return ms + ms / 10;
 }
 
-/* The failover wait for addresses behind a gate, which need no time to stop. */
+/*
+ * Return the shorter failover wait for a service that has no command.  The kernel blocks the
+ * floating addresses when the lease ends, so the service needs no time to stop.
+ */
 static uint32_t gate_wait(const struct lead *l)
 {
 	uint32_t ms = l->node.snap.st.election_timeout_ms;
@@ -316,10 +326,11 @@ static bool claimed_here(const struct lead *l)
 }
 
 /*
- * Release the claim of this node's previous keeper, after cleaning up its service.  That keeper may
- * have had different addresses, so rely on the kernel's gate to have deleted them.  Holding the
- * lock proves that the previous keeper is dead only if it used the same /run/raft, so check that
- * the record there has the claim's token.
+ * Release the claim that this node's previous keeper left in the log.  The caller has already
+ * cleaned up that keeper's service.  The previous keeper may have used other addresses, so require
+ * a module with gates, which deletes a dead keeper's addresses.  Our lock file proves that the
+ * previous keeper is dead only if both keepers use the same /run/raft.  To confirm that they do,
+ * check that the state file in /run/raft has the claim's token.
  */
 void lead_log_release_orphan(struct lead *l)
 {
@@ -330,8 +341,9 @@ void lead_log_release_orphan(struct lead *l)
 }
 
 /*
- * Start the failover wait on seeing a leader that was elected after the last claim.  The first such
- * election bounds the old lease, so later elections and lease lapses do not restart the wait.
+ * Start the failover wait when this node first sees a leader that was elected after the last claim.
+ * The old holder cannot renew its lease after that election.  Later elections, or gaps in the new
+ * leader's lease, therefore do not restart the wait.
  */
 void lead_log_note_leader(struct lead *l)
 {
@@ -343,13 +355,16 @@ void lead_log_note_leader(struct lead *l)
 		log->superseded_at = raft_clock_ns();
 }
 
-/* Could compaction have dropped all lines of the current term? */
+/* Could compaction have dropped all log entries that keepers wrote in the current term? */
 bool lead_log_term_compacted(const struct lead *l)
 {
 	return !l->log.claim && !l->log.present && l->log.term == l->node.snap.st.term;
 }
 
-/* Does the leader have a live keeper?  Older keepers report no fitness, so trust their lines. */
+/*
+ * Does a keeper run on the leader?  It must have announced itself in the log in this term, and must
+ * still report its fitness.  Older versions report no fitness, so their log entry suffices.
+ */
 bool lead_log_leader_attended(const struct lead *l)
 {
 	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, l->node.snap.st.leader);
@@ -360,7 +375,10 @@ bool lead_log_leader_attended(const struct lead *l)
 	       (leader && leader->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT));
 }
 
-/* The report of the leader's claim, or NULL if the leader is not known to have the service. */
+/*
+ * Return the leader's latest report on the service, or NULL if the leader is not known to run the
+ * service.
+ */
 const struct lead_report *lead_log_current(const struct lead *l)
 {
 	const struct lead_report *report = &l->log.report;
@@ -377,7 +395,10 @@ enum lead_holder lead_log_holder(const struct lead *l)
 
 	if (!leader)
 		return LEAD_HOLDER_NONE;
-	/* If all lines of this term have been compacted, a fit leader has had time to start. */
+	/*
+	 * Compaction may have dropped the leader's claim.  By then a fit leader has had time to
+	 * start the service, so assume that the service runs.
+	 */
 	if (lead_log_term_compacted(l))
 		return leader->flags & RAFT_PEER_FIT ? LEAD_HOLDER_RUNNING : LEAD_HOLDER_NONE;
 	if (!report)

@@ -68,7 +68,7 @@ static uint32_t network_of(const void *ipv4, unsigned int prefix)
 	return addr & htonl((uint32_t)(~0ULL << (32 - prefix)));
 }
 
-/* Add one address of a dump to a survey. */
+/* Compare one address from an RTM_GETADDR dump with the floating IP, and update the survey. */
 static void survey_add(const struct nlmsghdr *h, void *arg)
 {
 	const struct address_query *query = arg;
@@ -161,8 +161,9 @@ static struct request address_request(const struct lead_address *a, int type, ui
 }
 
 /*
- * Add the address or renew its lifetime, on the interface from which the gate will delete it.  With
- * @route, an IPv6 address brings a route to its network.
+ * Add the floating address, or renew its lifetime.  Fail if the interface's index has changed,
+ * because the kernel's gate deletes the address only from the original interface.  If @route is
+ * set, an IPv6 address also gets a route to its subnet.
  */
 int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route)
 {

@@ -21,14 +21,15 @@
 #include "lead.h"
 
 #define LEAD_TEXT_MAX		256
-#define LEAD_LINE_MAX		160	/* the kernel does not compact longer lines */
+/* The maximum length of a keeper's log entry.  The kernel does not compact longer entries. */
+#define LEAD_LINE_MAX		160
 #define LEAD_NOT_STARTED	(-1)	/* in place of a wait status: fork() has failed */
 
 /**
  * struct lead_lease - the lease under which this node runs the service, in shared memory
  * @term: the service may run while this node leads in this term; 0: nothing runs
  * @until: the latest known expiry of the lease
- * @line: index of this node's last line, to be released once the service has stopped; 0 if none
+ * @line: index of this keeper's last log entry, to be released after the service stops; 0 if none
  * @longest_ms: cap on the lease duration; other nodes base their failover wait on it
  * @lost: the lease ended before the command, which was killed or not even started
  * @adding: the keeper is adding addresses.  It sets @adding before reading @lost, and the
@@ -112,14 +113,14 @@ static inline bool lead_address_matches(const struct lead_address *a, const uint
 }
 
 /**
- * struct lead_survey - how the machine's addresses relate to an address of the service
- * @prefix: the prefix length with which a keeper has added the address; 0 if none has
- * @foreign: the machine has the address, and no keeper has added it
- * @routed: one of the interface's own addresses provides a route to the address's network
- * @has_own: the interface has a global address of the machine itself
- * @ahead: the address precedes the interface's own addresses, so IPv4 prefers it as a source
- * @in_network: the network of one of the interface's own addresses contains the address
- * @elsewhere: index of another interface whose network contains the address, or 0
+ * struct lead_survey - how one floating IP relates to the machine's own addresses
+ * @prefix: the prefix length with which a keeper has added the floating IP; 0 if no keeper has
+ * @foreign: the floating IP is configured on this machine, but not by a keeper
+ * @routed: an own address of the interface already provides a route to the floating IP's subnet
+ * @has_own: the interface has a global IPv4 address that is not a floating IP
+ * @ahead: the floating IP precedes the interface's own addresses, so IPv4 prefers it as a source
+ * @in_network: the floating IP lies in one of the subnets of its interface
+ * @elsewhere: index of another interface whose subnet contains the floating IP, or 0
  */
 struct lead_survey {
 	uint8_t prefix;
@@ -173,7 +174,9 @@ struct lead_node {
 	struct lead_child guard;
 };
 
-/* Did the last lead_look() find a lease in the term of the claim? */
+/*
+ * At the last lead_look(), did this node have a lease in the term in which it claimed the service?
+ */
 static inline bool lead_leased(const struct lead_node *node)
 {
 	const struct raft_ioc_status *st = &node->snap.st;

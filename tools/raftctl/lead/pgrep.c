@@ -83,7 +83,7 @@ static void warn_of_commands(const struct lead *l, const char *arguments)
 	warn_of_command("--pre-down", l->hooks.down, arguments);
 }
 
-/* In the keeper: compare with the arguments of this process. */
+/* Warn if a pgrep or pkill pattern in a check or hook matches this process's command line. */
 void lead_pgrep_warn_running(const struct lead *l)
 {
 	FILE *f = fopen("/proc/self/cmdline", "re");
@@ -99,7 +99,10 @@ void lead_pgrep_warn_running(const struct lead *l)
 	warn_of_commands(l, arguments);
 }
 
-/* For --enable: compare with the ExecStart of raft-lead@.service. */
+/*
+ * For --enable: warn if a pgrep or pkill pattern in a check or hook matches the command line that
+ * raft-lead@.service will run.
+ */
 void lead_pgrep_warn_unit(const struct lead *l)
 {
 	char arguments[LEAD_TEXT_MAX];

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * predecessor.c - the next holder waits while the last holder reports that its program is stopping.
+ * predecessor.c - makes a new leader wait while the service is still stopping on the previous node.
  *
- * lead_log_wait() assumes that a killed program is soon gone, but an unmount can take much longer.
- * The keeper there reports the lowest rank meanwhile: see lead_fit_stopping().  The wait for it has
- * a limit, so that a transfer remains a way out for a service that is stuck.
+ * lead_log_wait() assumes that a killed program exits quickly, but an unmount can take much longer.
+ * The previous node reports the lowest rank until its program has exited: see lead_fit_stopping().
+ * The new leader waits only for a limited time, so that an operator can still move a stuck service
+ * with a leadership transfer.
  */
 #include "keeper.h"
 
 #include <sys/param.h>
 
 /*
- * Could @p be the last holder?  If the claim is unknown and the group has a state machine, assume
- * not: the state machine's fitness report could be mistaken for a keeper's.
+ * Could @p be the node that last ran the service?  If the last claim is unknown, any node could be.
+ * But return false then if the group has a state machine, because a state machine can also report
+ * fitness, and its report could be mistaken for that of a stopping service.
  */
 static bool may_have_held(const struct lead *l, const struct raft_ioc_peer *p)
 {
@@ -22,8 +24,9 @@ static bool may_have_held(const struct lead *l, const struct raft_ioc_peer *p)
 }
 
 /*
- * Returns the node that reports that its unfenced program is still stopping, or 0.  Only the leader
- * learns the others' ranks, so a follower assumes that an unfit last holder is stopping.
+ * Return the node whose service runs without --fence and is still stopping, or 0.  Such a node
+ * reports the lowest rank.  Only the leader learns the ranks of other nodes, so a follower assumes
+ * that the previous holder is stopping whenever that node is unfit.
  */
 uint32_t lead_predecessor_stopping(const struct lead *l)
 {
@@ -41,7 +44,10 @@ uint32_t lead_predecessor_stopping(const struct lead *l)
 	return 0;
 }
 
-/* Every standby notes the report, because it may become the leader during the stop. */
+/*
+ * Record that the previous holder is still stopping the service.  Every standby does so, because
+ * any of them may become the leader before the stop completes.
+ */
 void lead_predecessor_observe(struct lead *l)
 {
 	uint32_t node = lead_predecessor_stopping(l);
@@ -53,8 +59,9 @@ void lead_predecessor_observe(struct lead *l)
 }
 
 /*
- * Returns the node whose stop this leader should wait for, or 0.  If that node falls silent, its
- * report stays valid for one election timeout.  A new leader waits equally long for first contact.
+ * Return the node that must finish stopping the service before this leader starts it, or 0.  If
+ * that node falls silent, assume for one more election timeout that it is still stopping.  A new
+ * leader likewise allows one election timeout for the node's first report to arrive.
  */
 uint32_t lead_predecessor_awaited(const struct lead *l, const struct lead_turn *t)
 {

@@ -22,8 +22,10 @@
 #include <sys/socket.h>
 
 #define DECOYS		2
-#define DECOY_STRIDE	85	/* odd, so that it reaches every host number */
-#define PACKETS_MAX	1024	/* read in one step, so that a flood cannot hold up the keeper */
+/* The distance between decoy addresses.  It is odd, so its multiples reach every host number. */
+#define DECOY_STRIDE	85
+/* The most packets to read in one step, so that a flood cannot hold up the keeper. */
+#define PACKETS_MAX	1024
 
 struct solicitation {
 	struct ip6_hdr ip6;
@@ -100,7 +102,10 @@ static void arp_ask(const struct lead_link *link, const uint8_t *addr)
 	packet_send(AF_INET, link, all, &arp, sizeof(arp));
 }
 
-/* The checksum covers the two addresses, which directly precede the message. */
+/*
+ * The ICMPv6 checksum also covers the source and destination addresses, which directly precede the
+ * ICMPv6 message in @s.
+ */
 static uint16_t icmp6_checksum(const struct solicitation *s)
 {
 	const uint8_t *b = (const uint8_t *)s + offsetof(struct ip6_hdr, ip6_src);
@@ -150,7 +155,10 @@ static bool is_floating(const struct lead_node *node, const uint8_t addr[16])
 	return false;
 }
 
-/* Decoy @n of @a differs in the last byte.  It is in the same network, unless that is tiny. */
+/*
+ * Compute decoy number @n, an address that is probed to recognize gateways.  It differs from @a
+ * only in the last byte, and lies in the same subnet unless that has fewer than 8 addresses.
+ */
 static void decoy_of(const struct lead_node *node, const struct lead_address *a, int n,
 		     uint8_t decoy[16])
 {
@@ -165,7 +173,10 @@ static void decoy_of(const struct lead_node *node, const struct lead_address *a,
 	}
 }
 
-/* Note that @mac has answered for @addr.  Only the first step adds machines. */
+/*
+ * Record that @mac has answered for @addr.  Only a reply for the floating address itself, in the
+ * probe's first step, adds a machine to the list.
+ */
 static void answer_note(const struct lead_node *node, struct lead_probe *p, unsigned int i,
 			const uint8_t *mac, const void *addr)
 {

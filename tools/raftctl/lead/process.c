@@ -171,7 +171,10 @@ int lead_process_guard(struct lead *l)
 	keeper_fd = syscall(SYS_pidfd_open, getpid(), 0);
 	guard = keeper_fd < 0 ? -1 : fork();
 	if (!guard) {
-		/* The gate and the fitness report must end with the keeper. */
+		/*
+		 * Close the inherited descriptors.  The kernel must remove the floating addresses
+		 * and the fitness report when the keeper dies, even though the guard lives on.
+		 */
 		if (l->gate_fd > 0)
 			close(l->gate_fd);
 		if (l->fit_fd > 0)

@@ -18,17 +18,21 @@
 #define FIRST_PAUSE_MS		10000
 #define LONGEST_PAUSE_MS	300000
 #define DAY_MS			(24 * 3600 * 1000ULL)
-#define PAUSE_PER_START		10	/* minimum pause, in durations of the failed start */
+/* After a failed start, pause for at least this many times the duration of that start. */
+#define PAUSE_PER_START		10
 #define FIRST_RESTART_MS	1000
 #define LONGEST_RESTART_MS	30000
 #define WORKED_MS		10000	/* uptime after which a service counts as working */
 #define SETTLED_MS		240000
-#define YIELD_MS		10000	/* head start for standbys that have waited longer */
+/* A standby delays its retry by this much, so that nodes that have waited longer go first. */
+#define YIELD_MS		10000
 #define FIRST_UNPROVEN_MS	240000
 #define UNPROVEN_GROWTH		4
-#define RESTARTS_PER_TRY	10	/* a standby waits this many times as long as the holder */
+/* A standby retries a failed service after this many times the restart delay. */
+#define RESTARTS_PER_TRY	10
 #define WEEK_MS			(7 * DAY_MS)
-#define LOG_BYTES_PER_START	32768	/* includes the related elections, with 4 KiB blocks */
+/* The log space that one start of the service uses, with its elections and 4 KiB blocks. */
+#define LOG_BYTES_PER_START	32768
 #define SCARCE_STARTS		16
 #define LAST_STARTS		8
 
@@ -38,8 +42,9 @@ static bool within(const struct lead_facts *f, uint64_t since, uint64_t ms)
 }
 
 /*
- * The minimum interval between repeated writes to a nearly full log; 0 for any other log.  It
- * doubles with every LOG_BYTES_PER_START used, until it outlasts the fault that causes the writes.
+ * Return the minimum interval between repeated writes to a nearly full log, or 0 if the log has
+ * enough room.  The interval doubles whenever another LOG_BYTES_PER_START are used up.  It thus
+ * eventually exceeds the duration of the fault that causes the writes.
  */
 uint64_t lead_scarce_delay_ms(uint64_t log_room)
 {
@@ -48,7 +53,10 @@ uint64_t lead_scarce_delay_ms(uint64_t log_room)
 	return starts < SCARCE_STARTS ? 1000ULL << (SCARCE_STARTS - starts) : 0;
 }
 
-/* Throttle only repeated faults: not the first ones, nor one that follows a long enough run. */
+/*
+ * Return the delay that saves space in a nearly full log.  It applies only to repeated faults.  The
+ * first faults are exempt, and so is a fault after the service has run for longer than the delay.
+ */
 static uint64_t repeat_delay_ms(const struct lead_history *h, const struct lead_facts *f)
 {
 	uint64_t ms = lead_scarce_delay_ms(f->log_room);
@@ -64,7 +72,10 @@ static uint64_t longest_restart_ms(const struct lead_facts *f)
 		   LONGEST_RESTART_MS);
 }
 
-/* Nodes restart in turn, so exponential backoff alone would soon use up the last log space. */
+/*
+ * Return the minimum restart delay.  Each node backs off separately, so nodes that take turns would
+ * soon use up the log.  Jump to the longest delay when only a few more starts fit into the log.
+ */
 static uint64_t shortest_restart_ms(const struct lead_history *h, const struct lead_facts *f)
 {
 	uint64_t ms = repeat_delay_ms(h, f);
@@ -121,14 +132,17 @@ static bool spares_log(const struct lead_history *h, const struct lead_facts *f)
 	return f->holder != LEAD_HOLDER_NONE && within(f, h->unfit_since, repeat_delay_ms(h, f));
 }
 
-/* This node's rank, after lead_history_observe() of the same facts. */
+/* Return this node's rank.  Call lead_history_observe() with the same @f first. */
 struct lead_standing lead_rank(const struct lead_history *h, const struct lead_facts *f)
 {
 	struct lead_standing s = rank_health(h, f);
 
 	if (f->log_full || !spares_log(h, f))
 		return s;
-	/* If the holder's keeper dies, the kernel must still pick a healthy standby. */
+	/*
+	 * Lower the rank to avoid a failover, but keep healthy standbys above unhealthy ones.  The
+	 * kernel must still pick a healthy standby if raftctl lead dies on the leader.
+	 */
 	return s.rank >= LEAD_PAUSING ? standing(LEAD_WAITING, LEAD_CAUSE_LOG_SCARCE) :
 					standing(LEAD_LAST, s.cause);
 }
@@ -138,7 +152,7 @@ static bool is_busy_elsewhere(const struct lead_facts *f)
 	return f->holder == LEAD_HOLDER_STARTING || f->holder == LEAD_HOLDER_RUNNING;
 }
 
-/* Does the status say "running"? */
+/* Would "raftctl lead --status" report the service as running? */
 static bool is_running(const struct lead_facts *f)
 {
 	if (f->serves)
@@ -152,8 +166,9 @@ static bool works(const struct lead_history *h, const struct lead_facts *f)
 }
 
 /*
- * The delay before a standby retries.  Back off further if the hook of an address-only service has
- * never succeeded: the address may work, and only the hook's exit status be wrong.
+ * Return the delay before a standby tries the service again.  The delay is longer if the service is
+ * only an address and its hook has never succeeded.  The hook may then merely return a wrong exit
+ * status, and each retry would move an address that works.
  */
 static uint64_t retry_ms(const struct lead_history *h, const struct lead_facts *f)
 {
@@ -162,13 +177,22 @@ static uint64_t retry_ms(const struct lead_history *h, const struct lead_facts *
 	return MIN(RESTARTS_PER_TRY * h->restart_ms, LONGEST_PAUSE_MS);
 }
 
-/* Retry a failed standby eventually: its fault may have cleared while the holder's persists. */
+/*
+ * May a standby on which the service has failed try again?  It must do so eventually, because its
+ * own fault may have cleared while the service keeps failing on the current leader.
+ */
 static bool retry_is_due(const struct lead_history *h, const struct lead_facts *f)
 {
-	/* A preferred node would interrupt a start that may yet succeed. */
+	/*
+	 * Do not retry while another node starts or runs the service.  If this node has a higher
+	 * priority, it would take over and interrupt a start that may yet succeed.
+	 */
 	if (is_busy_elsewhere(f))
 		return false;
-	/* Two preferred nodes whose starts fail slowly would take turns for ever. */
+	/*
+	 * Let the nodes that have not tried yet go first.  Otherwise two high-priority nodes whose
+	 * starts take long to fail would alternate for ever.
+	 */
 	if (!h->others_tried && within(f, h->idle_since, YIELD_MS))
 		return false;
 	return f->now >= lead_restart_at(h, f) && !within(f, h->failed_at, retry_ms(h, f));
@@ -176,7 +200,10 @@ static bool retry_is_due(const struct lead_history *h, const struct lead_facts *
 
 static bool deserves_another_try(const struct lead_history *h, const struct lead_facts *f)
 {
-	/* The start may have failed only for lack of the link, or of the local server. */
+	/*
+	 * Retry when a link or the health check recovers, because that fault may have been the only
+	 * reason why the last start failed.
+	 */
 	if ((h->no_link && !f->no_link) || (h->sick && !f->sick))
 		return true;
 	return retry_is_due(h, f) || works(h, f);
@@ -236,7 +263,10 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 		h->tried = false;
 	if (h->no_link && !f->no_link)
 		h->restart_ms = 0;
-	/* Lack of room may have stretched this wait to hours, but the outage is over. */
+	/*
+	 * A nearly full log may have stretched the restart delay to hours.  Restore the normal cap
+	 * once the service has been running steadily.
+	 */
 	if (!within(f, h->running_since, SETTLED_MS) && !repeat_delay_ms(h, f))
 		h->restart_ms = MIN(h->restart_ms, LONGEST_RESTART_MS);
 	h->no_link = f->no_link;
@@ -244,9 +274,10 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 }
 
 /*
- * A preferred node takes the service back after its pause.  If the service cannot start there, each
- * attempt interrupts a working service, so the pause may grow to a day.  The normal cap applies if
- * the previous holder also failed or did not run much longer, which suggests a shared fault.
+ * Return how long this node defers to other nodes after a fault.  A high-priority node takes the
+ * service back after that pause.  If the service cannot start there, each attempt interrupts a
+ * working service, so the pause may grow to a day.  But if the service also failed on the previous
+ * node, or did not run much longer there, the fault is probably shared and the normal cap applies.
  */
 static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 {
@@ -257,7 +288,10 @@ static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 	return MIN(ms, h->tried && h->pause_ms && interrupted ? DAY_MS : LONGEST_PAUSE_MS);
 }
 
-/* A fault doubles the pause and the restart delay, or resets them if they expired long ago. */
+/*
+ * Update the backoff after the service has stopped here.  A fault doubles the pause and the restart
+ * delay.  If the previous delays expired long ago, they start again from their initial values.
+ */
 void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 			  enum lead_ending ending)
 {

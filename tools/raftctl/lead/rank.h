@@ -9,19 +9,21 @@
 #include <stdint.h>
 
 /*
- * The kernel moves the leadership to a node of a higher rank, or of the same rank and a higher
- * priority.  Nodes of different versions compare these numbers.  Older keepers report 5 while a
- * hook fails or a restart is not due.
+ * A rank says how well a node can run the service.  The kernel moves the leadership to a node with
+ * a higher rank, or with the same rank and a higher priority.  Nodes of different versions compare
+ * these values.  Older versions report rank 5 while a hook fails or while they wait to restart.
  */
 enum lead_rank {
 	LEAD_LAST = 0,
 	LEAD_WAITING = 1,	/* the node may not start the service */
 	LEAD_NO_LINK = 2,
-	LEAD_SICK_TRIED = 6,	/* SICK: as TRIED, FAILING or FIT, but the check fails */
+	/* The SICK ranks replace TRIED, FAILING and FIT while the health check fails. */
+	LEAD_SICK_TRIED = 6,
 	LEAD_SICK_FAILING = 7,
 	LEAD_SICK = 8,
 	LEAD_TRIED = 9,		/* a standby on which the service has failed during this outage */
-	LEAD_FAILING = 10,	/* the holder, which retries the service in place */
+	/* This node has the service, which is failing, and retries it locally. */
+	LEAD_FAILING = 10,
 	LEAD_PAUSING = 11,	/* could serve, but defers to a fit node */
 	LEAD_FIT = 16,
 };
@@ -50,15 +52,18 @@ struct lead_standing {
 enum lead_holder {
 	LEAD_HOLDER_NONE,
 	LEAD_HOLDER_UNFIT,
-	LEAD_HOLDER_STARTING,	/* or stopping */
+	/* The service is starting or stopping. */
+	LEAD_HOLDER_STARTING,
 	LEAD_HOLDER_RUNNING,
 };
 
 /* Why a service has stopped. */
 enum lead_ending {
 	LEAD_ENDED,
-	LEAD_LEFT_UNFIT,	/* a fault that does not prevent the next start */
-	LEAD_FAILED,		/* only another start shows whether the fault is gone */
+	/* The service stopped after a fault that does not prevent the next start. */
+	LEAD_LEFT_UNFIT,
+	/* The service failed, and only another start can show whether the fault is gone. */
+	LEAD_FAILED,
 };
 
 /**

@@ -16,7 +16,7 @@ bool lead_report_is_needed(const struct lead *l)
 	return l->hooks.up || (l->check.command && (l->command || !l->check.passed));
 }
 
-/* The service starts under the claim @token. */
+/* Record that the service is starting on this node.  @token is the log index of its claim. */
 void lead_report_begin(struct lead *l, uint64_t token)
 {
 	l->record.starts++;
@@ -53,7 +53,11 @@ static void report_send(struct lead *l)
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	uint64_t pause_ms = RETRY_MS;
 
-	/* A report counts only in the term of its claim, and a transfer holds proposals back. */
+	/*
+	 * Propose only while this node leads in the term in which it claimed the service, because
+	 * other nodes ignore a report from a later term.  A leadership transfer would hold the
+	 * proposal back.
+	 */
 	if (st->role != RAFT_ROLE_LEADER || st->term != report->term || st->transferring)
 		return;
 	if (report->up == l->reported.up && report->stopping == l->reported.stopping &&
@@ -94,7 +98,7 @@ static bool note_stop(struct lead_report *report)
 /* Note the state of the service, and report any change. */
 void lead_report_poll(struct lead *l)
 {
-	/* The lease may have ended before the start. */
+	/* There is nothing to report if the lease ended before the service could start. */
 	if (!l->record.token)
 		return;
 	if (lead_is_stopping(l) ? note_stop(&l->record.report) : note_progress(l))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * room.c - how much room the log has left for the keepers' lines.
+ * room.c - estimates the log space that is left for the entries ("lines") of raftctl lead.
  *
  * With RAFT_FEATURE_LOG_RESERVE, the lines may use three quarters of the reserve of a full log.
  * The status does not say how much of the reserve is left, so count a whole block for each entry
@@ -47,13 +47,13 @@ uint64_t lead_room(const struct lead *l)
 	return st->log_room + reserve_left(l);
 }
 
-/* Does the log refuse this keeper's lines? */
+/* Is the log so full that the kernel refuses this keeper's entries? */
 bool lead_room_is_spent(const struct lead *l)
 {
 	return l->node.snap.st.state & RAFT_STATUS_FULL && (!has_reserve(l) || l->log.refused);
 }
 
-/* May the log have refused a line of the leader's keeper? */
+/* Is the log so full that the kernel may have refused an entry from the leader's keeper? */
 bool lead_room_may_be_spent(const struct lead *l)
 {
 	return l->node.snap.st.state & RAFT_STATUS_FULL && reserve_left(l) <= RAFT_DISK_BLOCK_MAX;

@@ -28,7 +28,10 @@ const char *lead_saved_path(const char *name)
 	return path;
 }
 
-/* The unit's ExecReload knows this path too. */
+/*
+ * Return the path of the file that holds the options of the running keeper.  The ExecReload line of
+ * raft-lead@.service uses the same path.
+ */
 const char *lead_running_path(const char *name)
 {
 	static char path[PATH_MAX];
@@ -60,7 +63,7 @@ int lead_saved_read(const char *path, char **text)
 	*text = NULL;
 	if (!f)
 		return -errno;
-	/* Root runs the commands in this file. */
+	/* Root runs the commands in this file, so refuse it if any other user can modify it. */
 	if (fstat(fileno(f), &st) || st.st_uid || st.st_mode & 022)
 		ret = -EPERM;
 	else if (getdelim(text, &size, '\0', f) <= 0 || (off_t)strlen(*text) != st.st_size)
@@ -151,7 +154,10 @@ int lead_saved_load(struct lead *l, struct lead_options *opt)
 	char *text;
 	int ret;
 
-	/* The file may have been edited since the keeper's start. */
+	/*
+	 * Clean up with the options that the keeper actually ran with.  The file in /etc/raft may
+	 * have been edited since the keeper started.
+	 */
 	if (opt->action == LEAD_CLEANUP && !access(lead_running_path(opt->group), F_OK))
 		path = lead_running_path(opt->group);
 	ret = lead_saved_read(path, &opt->text);

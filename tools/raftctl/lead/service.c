@@ -14,7 +14,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Searching /proc is costly, and processes mostly leave the control group as they start. */
+/*
+ * The longest interval between searches for processes that have left the service's control group.
+ * The interval grows to this limit, because scanning /proc is costly and most processes leave
+ * early.
+ */
 #define GATHER_NS_MAX	(5 * RAFT_NS_PER_S)
 
 /* Refresh the status, and check that this node has a lease in the term of its claim. */
@@ -58,7 +62,10 @@ static void command_start(struct lead *l)
 {
 	pid_t pid;
 
-	/* Drop earlier signals: a reload would kill a command that has no handler yet. */
+	/*
+	 * Discard the signals received so far.  A forwarded reload signal would kill the new
+	 * command before it has installed its handler.
+	 */
 	lead_process_forward_signals(l);
 	if (lead_exit_signal)
 		return;
@@ -107,7 +114,10 @@ static void command_watch(struct lead *l)
 	}
 }
 
-/* A command that the operator has asked to exit keeps its addresses, and still needs the lease. */
+/*
+ * Renew the floating addresses, and stop the service if the lease is lost.  Both continue while the
+ * command shuts down at the operator's request, because it keeps its addresses until it exits.
+ */
 static void lease_watch(struct lead *l)
 {
 	bool lost = lease_lost(l);
@@ -124,11 +134,14 @@ static void lease_watch(struct lead *l)
 	}
 }
 
-/* Without a command, the addresses stay for as long as this node leads, even if it is unfit. */
+/*
+ * Run the hooks, the command and the health check.  A failing check stops only a service that has a
+ * command.  Any other service keeps its addresses while this node leads, even if the node is unfit.
+ */
 static void serve(struct lead *l)
 {
 	lead_hook_poll(l, l->node.snap.st.transferring || lead_exit_signal);
-	/* The command may need whatever --post-up moves. */
+	/* Start the command only after --post-up, which may set up resources that it needs. */
 	if (l->run.phase == LEAD_PHASE_POST_UP && (!l->hooks.up || l->hooks.succeeded) &&
 	    lead_leased(&l->node))
 		command_start(l);
@@ -153,7 +166,10 @@ static void await_pre_down(struct lead *l)
 	if (l->hooks.running)
 		return;
 	l->hooks.is_up = false;
-	/* If run.code is 0, the keeper's own exit signal is forwarded instead. */
+	/*
+	 * run.code is 0 if the keeper itself was asked to exit.  The command then gets its signal
+	 * from lead_process_forward_signals() instead.
+	 */
 	if (l->service.pid && l->run.code) {
 		kill(l->service.pid, l->end_signal);
 		kill(l->service.pid, SIGCONT);
@@ -183,7 +199,10 @@ static int await_kill(struct lead *l)
 {
 	int ms;
 
-	/* Without a command there is only the check, which must not delay the failover. */
+	/*
+	 * If the service has no command, only a health check can still be running.  Do not delay
+	 * the failover by waiting for it.
+	 */
 	if (!l->command)
 		return 0;
 	ms = lead_kill_step(&l->node, &l->run.since);
@@ -195,7 +214,7 @@ static int await_kill(struct lead *l)
 	return ms;
 }
 
-/* @code is the result of running the service. */
+/* Classify why the service has stopped.  @code is the value of lead_run.code. */
 static enum lead_ending service_ending(const struct lead *l, int code)
 {
 	enum lead_ending orderly = l->hooks.down_failed ? LEAD_LEFT_UNFIT : LEAD_ENDED;
@@ -224,18 +243,22 @@ static int service_end(struct lead *l)
 	l->run.phase = LEAD_PHASE_STANDBY;
 	lead_fit_stopped(l, service_ending(l, code));
 	lead_state(l, "the service has stopped");
-	/* Report unfitness first: the release blocks in a partition, which may heal meanwhile. */
+	/*
+	 * Report this node as unfit before proposing the release.  The proposal blocks during a
+	 * partition, and the node must not look fit if the partition heals in the meantime.
+	 */
 	if (l->contact.lease_expired)
 		lead_fit_update(l);
 	lead_log_release(l);
 	/*
-	 * Replace the guard: if it stalled while killing, it could kill the next claim's service.
+	 * End the guard process; the main loop starts a new one.  A guard that stalled while it was
+	 * killing this run of the service could otherwise wake up and kill the next run.
 	 */
 	lead_process_unguard(l);
 	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;
 }
 
-/* Start the service under the claim @token. */
+/* Start the service.  @token is the log index of the claim that this node has committed. */
 void lead_service_start(struct lead *l, uint64_t token)
 {
 	int code = LEAD_AGAIN;
@@ -267,7 +290,10 @@ static void service_sleep(struct lead *l, int ms)
 	bool watches = l->run.phase == LEAD_PHASE_SERVING || l->run.phase == LEAD_PHASE_EXITING;
 	uint64_t lease_ns = l->node.snap.st.lease_left_ns;
 
-	/* Wake up when the lease expires.  Once the term changes, expiry looks like a transfer. */
+	/*
+	 * Wake up as soon as the lease expires.  After the term has changed, the keeper could no
+	 * longer tell an expired lease from a leadership transfer.
+	 */
 	if (lease_ns)
 		ms = MIN((uint64_t)ms, lease_ns / RAFT_NS_PER_MS + 1);
 	lead_process_reap(l);
@@ -275,7 +301,10 @@ static void service_sleep(struct lead *l, int ms)
 		lead_sleep(&l->node, ms);
 }
 
-/* One turn of the keeper's loop under a claim.  Returns the keeper's exit code, or LEAD_AGAIN. */
+/*
+ * Run one iteration of the keeper's loop while this node has the service.  Returns the keeper's
+ * exit code, or LEAD_AGAIN to continue.
+ */
 int lead_service_step(struct lead *l)
 {
 	int ms;

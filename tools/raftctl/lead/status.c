@@ -51,7 +51,10 @@ static void recall_claim(struct lead *l)
 	}
 }
 
-/* A full log also refuses releases, so an unreleased claim does not prove that the service runs. */
+/*
+ * Does the leader still have the service?  A full log also refuses the entry that releases a claim,
+ * so an unreleased claim alone does not prove that the service runs.
+ */
 static bool holds_claim(const struct lead *l, const struct raft_ioc_peer *leader)
 {
 	struct lead_record record;
@@ -81,14 +84,17 @@ static bool is_full_alone(const struct lead *l, const struct raft_ioc_peer *lead
 	       leader->flags & RAFT_PEER_FIT;
 }
 
-/* Returns why this follower may have missed the report of a stop, or NULL. */
+/* Return why this follower may not have learned that the service is stopping, or NULL. */
 static const char *doubt_report(const struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 
 	if (st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS)
 		return "this node's disk hangs: ask the leader";
-	/* Only a program can take for ever to stop. */
+	/*
+	 * A missing report matters only if the service has a command, because only a command can
+	 * stay in the stopping state indefinitely.
+	 */
 	if (lead_room_may_be_spent(l) && l->log.traits.parts & LEAD_PART_COMMAND)
 		return "the log is too full for reports: ask the leader";
 	return NULL;

@@ -52,7 +52,10 @@ static bool describe(const struct lead_traits *own, const struct lead_traits *ot
 	return false;
 }
 
-/* Update @l->differs from the record and the log, and warn once.  Returns true if it changed. */
+/*
+ * Compare this node's service settings with the leader's, and describe any difference in
+ * @l->differs.  Warn once per difference.  Returns true if @l->differs has changed.
+ */
 bool lead_traits_compare(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;

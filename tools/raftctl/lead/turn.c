@@ -7,16 +7,23 @@
 #include <poll.h>
 #include <sys/param.h>
 
-/* For how long a leader may be without a keeper, a lease or fitness before the keeper acts. */
+/*
+ * How long to wait before acting on a leader that cannot run the service, because it has no keeper,
+ * has no lease or is unfit.
+ */
 #define PATIENCE_MS	3000
 #define PATIENCE_MS_MAX	300000
 
-/* The longest wait for a program that is reported as stopping; the default of systemctl stop. */
+/*
+ * The longest time that a new leader waits for the service to stop on the previous node.  It equals
+ * systemd's default stop timeout.
+ */
 #define STOP_WAIT_S	90
 
 /*
- * After a compaction, infer the keeper from the leader's fitness report.  That does not work with a
- * state machine, which may report fitness too.
+ * Does raftctl lead run on the leader?  If compaction has dropped its log entries, take the
+ * leader's fitness report as evidence.  Do not do so in a group with a state machine, because the
+ * report could come from the state machine.
  */
 static bool leader_has_keeper(const struct lead *l)
 {
@@ -29,8 +36,9 @@ static bool leader_has_keeper(const struct lead *l)
 }
 
 /*
- * May this follower request the leadership?  Not from an unfit leader if the log is full: the log
- * may just have refused that leader's line, and an election would use up more space.
+ * May this follower request the leadership from a leader that seems to have no keeper?  It may not
+ * if the log is full and the leader reports itself unfit.  That leader may have a keeper whose
+ * entry did not fit into the log, and an election would use up more space.
  */
 static bool may_ask_for_lead(const struct lead *l)
 {
@@ -87,7 +95,11 @@ static void waiting_tell(struct lead *l)
 		lead_state(l, "waits: node %u leads", st->leader);
 }
 
-/* The previous holder ranks lowest until its command has stopped, and may then be fit again. */
+/*
+ * Could @p run the service better than this node?  The node that last ran the service counts even
+ * if it has the lowest rank: it reports that rank until its command has stopped, and may then be
+ * fit.
+ */
 static bool may_be_fitter(const struct lead *l, const struct raft_ioc_peer *p)
 {
 	uint32_t rank = p->flags >> RAFT_PEER_RANK_SHIFT;
@@ -163,13 +175,19 @@ static uint32_t claim_delay(struct lead *l, struct lead_turn *t)
 		lead_state(l, "leads, and waits to restart the service");
 		return lead_tick(&l->node);
 	}
-	/* The log can have a claim that is newer than the status. */
+	/*
+	 * If the log has a claim from a later term than the last status shows, the failover wait
+	 * has not begun.  Try again with a fresh status.
+	 */
 	if (!l->log.superseded_at)
 		return lead_tick(&l->node);
 	return stop_delay(l, t);
 }
 
-/* Claim and start the service, or else wait.  A release in the log cuts the wait short. */
+/*
+ * Claim and start the service if this node may do so now.  Otherwise sleep, but wake up on a new
+ * log entry, because the previous holder may have released the service.
+ */
 static void try_claim(struct lead *l, struct lead_turn *t)
 {
 	struct pollfd p = { .fd = l->log.fd, .events = POLLIN };
@@ -211,7 +229,10 @@ static const char *find_obstacle(const struct lead *l, int read_error)
 	return l->node.guard.pid ? NULL : "no guard can be started";
 }
 
-/* One turn of the keeper's loop without a claim.  Returns the keeper's exit code, or LEAD_AGAIN. */
+/*
+ * Run one iteration of the keeper's loop while this node is a standby.  Returns the keeper's exit
+ * code, or LEAD_AGAIN to continue.
+ */
 int lead_turn_step(struct lead *l, struct lead_turn *t)
 {
 	bool leased, changed;

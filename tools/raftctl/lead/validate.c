@@ -27,7 +27,7 @@ bool lead_command_find(const char *name, char file[PATH_MAX])
 	}
 }
 
-/* The checks that need no group.  Returns an exit code. */
+/* Validate the options that do not depend on the state of the group.  Returns an exit code. */
 int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 {
 	const char *const *name;
@@ -48,7 +48,8 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 		return LEAD_NOT_FOUND;
 	}
 	/*
-	 * Saved names were checked by --enable, and an interface such as a tunnel may appear later.
+	 * With --saved, a tracked interface need not exist yet.  Its name was checked by --enable,
+	 * and an interface such as a tunnel may appear later.
 	 */
 	for (name = l->tracked; *name && !opt->saved; name++)
 		if (!if_nametoindex(*name))
@@ -103,7 +104,10 @@ int lead_validate_paths(const struct lead *l)
 	       shell_command_check("--check", l->check.command);
 }
 
-/* Without a key, a forged datagram could depose the leader and trigger the fence. */
+/*
+ * Does the group accept only authenticated datagrams?  The --fence option requires that, because a
+ * forged datagram could depose the leader and so make its machine restart.
+ */
 static bool has_key(const struct raft_ioc_status *st)
 {
 	uint32_t i;
