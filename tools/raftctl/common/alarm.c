@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * alarm.c - the words for alarms, and for the reasons why a node holds no election.
+ * alarm.c - prints a node's alarms, and the reasons why the node does not start an election.
  */
 #include "common.h"
 
 #include <stdio.h>
 #include <time.h>
 
-/* A history is named by its start date. Older versions could use a small term instead. */
+/*
+ * A history, which is one lifetime of a group's log, is identified by its start time in ms since
+ * 1970.  A value below this limit is not a date: older versions could use a term number instead.
+ */
 #define FIRST_DATE_MS	1000000000000ULL
 
 static const struct {
@@ -44,7 +47,7 @@ const char *ctl_alarm_word(uint32_t kind)
 	return is_known(kind) ? alarms[kind].word : kind ? "unknown" : "none";
 }
 
-/* Return the words that follow "node N" for a RAFT_ALARM_*. */
+/* Describe a RAFT_ALARM_* as a phrase that completes the sentence "node N ...". */
 const char *ctl_alarm_cause(uint32_t kind)
 {
 	return is_known(kind) ? alarms[kind].cause : "has an alarm that this raftctl does not know";

@@ -18,11 +18,12 @@
 #include "ioc.h"
 #include "text.h"
 
-/* Exit codes: an interface, see raftctl(8). */
+/* The exit codes are a stable interface, documented in raftctl(8). */
 enum {
 	CTL_OK = 0,
 	CTL_FAILED = 1,		/* definite failure: nothing was done or proposed */
-	CTL_USAGE = 2,		/* command line or configuration file */
+	/* The command line or a configuration file is invalid. */
+	CTL_USAGE = 2,
 	CTL_UNKNOWN = 3,	/* the request may have taken effect, or still may */
 	CTL_NO_GROUP = 4,	/* no such group, or no module */
 	CTL_TIMEOUT = 5,	/* the awaited condition was not met in time */
@@ -64,8 +65,9 @@ struct ctl_snapshot {
 };
 
 /*
- * The last column in a table of status or peer fields: the RAFT_FEATURE_* without which the module
- * leaves the field 0.  Omitting it is a compile error for fields added after the first release.
+ * Each row in a table of status or peer fields may end with a RAFT_FEATURE_* flag.  A module that
+ * lacks the feature leaves the field at 0.  This macro yields the flag, or 0 if the row has none.
+ * It fails to compile if a field that was added after the first release has no flag.
  */
 #define CTL_FEATURE(type, first_new, member, ...) ((__VA_ARGS__ + 0) + 0 * sizeof(struct {	\
 	_Static_assert(offsetof(type, member) < offsetof(type, first_new) || (__VA_ARGS__ + 0),	\
@@ -141,7 +143,10 @@ int ctl_getopt(int argc, char **argv, const char *brief, const struct option *op
 /* systemd.c */
 #define CTL_SYSTEMCTL_ARGS	256	/* including the final NULL */
 #define CTL_SYSTEMCTL_TEXT	16384
-/* raft-lead@.service creates this file when an operator stops the keeper, but not its group. */
+/*
+ * This file marks a node as under maintenance. raft-lead@.service creates it when an operator stops
+ * raftctl lead but leaves the group running.
+ */
 #define CTL_MAINTENANCE		"/run/raft/%s.maintenance"
 char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT]);
 char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT]);
@@ -167,7 +172,8 @@ void ctl_moves_print(FILE *out, const struct ctl_snapshot *snap);
 struct ctl_majority {
 	unsigned int voters;
 	unsigned int heard;
-	unsigned int working;	/* heard, and able to store entries */
+	/* The voters that are reachable and can also store entries. */
+	unsigned int working;
 	unsigned int needed;
 };
 
@@ -249,7 +255,8 @@ struct ctl_health {
 	bool is_of_group;	/* a group-wide problem; the node's own state is "ok" */
 	const char *word;
 	char why[CTL_WHY_LEN];
-	bool is_cause;		/* ctl_causes_print() lists it; others have their own status line */
+	/* ctl_causes_print() prints this diagnosis.  Others have their own line in the status. */
+	bool is_cause;
 };
 
 void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64_t now);
@@ -276,7 +283,10 @@ enum progress_unit {
 
 /* Begin a phase, which replaces the previous one.  Repeating the current @label does nothing. */
 void progress_start(const char *label, enum progress_unit unit);
-/* Cheap enough for every block.  @total may change.  With two zeros, the elapsed time is shown. */
+/*
+ * Report progress.  The call is cheap enough to make for every block, and @total may change between
+ * calls.  If @done and @total are both 0, the line shows the elapsed time.
+ */
 void progress_update(uint64_t done, uint64_t total);
 /* Erase the line.  Call this before printing; ctl_warn() and ctl_fail() do so themselves. */
 void progress_finish(void);
@@ -317,7 +327,8 @@ int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err);
 void raft_keyring_wipe(struct raft_keyring *ring);
 
 /* retention.c */
-#define CTL_LOG_OVERHEAD	(80u << 10)	/* a log's headers, and its room for no-ops */
+/* The bytes of a log file that go to its headers and to the space kept for no-op entries. */
+#define CTL_LOG_OVERHEAD	(80u << 10)
 const char *ctl_retention_note(const struct ctl_snapshot *snap);
 
 #endif /* _RAFTCTL_COMMON_H */

@@ -59,7 +59,10 @@ static void room_tell(void)
 	told = true;
 }
 
-/* Refuse a command if only a group's device is available.  @group may be NULL. */
+/*
+ * Refuse an administrative command if the process has only a per-group device, as in a container.
+ * @group may be NULL.  Returns an exit code.
+ */
 int ctl_host_check(const char *group)
 {
 	if (!raft_ioc_is_confined(group))
@@ -165,7 +168,7 @@ int ctl_attach(const char *group, int flags, int *fd)
 		return CTL_OK;
 	close(*fd);
 	*fd = -1;
-	/* RAFT_OP_STATUS selects the message for an unnamed group. */
+	/* If the user named no group, RAFT_OP_STATUS selects the right error message. */
 	return ctl_fail(group ? RAFT_OP_ATTACH : RAFT_OP_STATUS, ret, group,
 			NULL);
 }

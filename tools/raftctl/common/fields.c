@@ -411,7 +411,10 @@ void ctl_fields_show(const struct ctl_snapshot *snap)
 	for (i = 0; i < snap->st.n_peers; i++) {
 		printf("  peer:");
 		for (k = 0; k < N_PEER_FIELDS; k++) {
-			/* Newer fields get their own line: scripts match the peer line's end. */
+			/*
+			 * Print the fields after "key" on a separate "link:" line, because existing
+			 * scripts expect the "peer:" line to end with the key.
+			 */
 			if (k && peer_fields[k - 1].type == FIELD_KEY)
 				printf("\n  link: to=%u", snap->peers[i].id);
 			printf(" %s=", peer_fields[k].name);

@@ -116,7 +116,10 @@ int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg)
 	return ctl_each_sysfs_group(fn, arg);
 }
 
-/* Like ctl_each_group(), but needs sysfs, and never attaches without a name. */
+/*
+ * Like ctl_each_group(), but always take the names from sysfs, even if only one group runs.  This
+ * avoids attaching to a group without naming it.
+ */
 int ctl_each_sysfs_group(int (*fn)(const char *group, void *arg), void *arg)
 {
 	struct dirent **list;
@@ -159,7 +162,8 @@ static int running_list(FILE *out)
 
 /*
  * A scandir(3) filter for the configuration files in RAFT_CONF_DIR.  It matches nothing in a
- * container that has only a group's device, where the host's other groups would appear stopped.
+ * container that has only a per-group device.  Such a container cannot see the host's other groups,
+ * and would wrongly report them as stopped.
  */
 int ctl_is_conf(const struct dirent *d)
 {
@@ -198,7 +202,10 @@ static bool is_stopped(const char *group)
 	if (fd < 0)
 		return false;
 	close(fd);
-	/* A container may see the file of a group that runs in the host's network. */
+	/*
+	 * A container may see the configuration file of a group that runs in the host's network
+	 * namespace.  Do not report that group as stopped.
+	 */
 	if (rko_network_is_private() && !has_address_here(path))
 		return false;
 	fd = raft_ioc_open(O_RDONLY);
@@ -209,7 +216,10 @@ static bool is_stopped(const char *group)
 	return ret == -ENODEV;
 }
 
-/* Prefer the systemd unit: it refuses a missing log, whereas raftctl up would create a new one. */
+/*
+ * Return the command to suggest for starting @group.  Prefer the systemd unit, which refuses to
+ * start if the log is missing, whereas raftctl up would create a new log.
+ */
 static const char *start_command(const char *group)
 {
 	if (ctl_unit_is_enabled(group))
@@ -217,7 +227,10 @@ static const char *start_command(const char *group)
 	return *group == '-' ? "raftctl up -- " : "raftctl up ";
 }
 
-/* Print how to start @group (NULL: each group) if it is stopped.  Returns true if any was. */
+/*
+ * If @group is configured but stopped, print how to start it.  If @group is NULL, do so for every
+ * stopped group.  Returns true if anything was printed.
+ */
 bool ctl_stopped_tell(const char *group)
 {
 	char name[RAFT_NAME_LEN];

@@ -38,7 +38,7 @@ void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64
 	struct ctl_mark old[RAFT_NODES_MAX], *m;
 	unsigned int i, k, n = w->n_marks;
 
-	/* Discard the marks after a term change, which may have truncated the log. */
+	/* Restart the lag measurements in a new term, because the log may have been truncated. */
 	if (st->term != w->snap.st.term)
 		n = 0;
 	memcpy(old, w->marks, sizeof(old));
@@ -53,7 +53,10 @@ void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64
 		m = &w->marks[i];
 		for (k = 0; k < n && old[k].id != p->id;)
 			k++;
-		/* The time that a member was away says nothing about its disk. */
+		/*
+		 * Restart the measurement for a new or unreachable member, so that its downtime is
+		 * not mistaken for a slow disk.
+		 */
 		if (k == n || !ctl_heard(snap, p)) {
 			m->took = 0;
 			mark_set(m, p, st->last, now);
@@ -74,7 +77,10 @@ static bool follows(const struct raft_ioc_status *st)
 	return st->leader && st->role != RAFT_ROLE_LEADER;
 }
 
-/* A node that has used up even its reserve cannot store a vote, and falls silent. */
+/*
+ * Could a full log explain a member's silence?  A node that has used up even the reserved part of
+ * its log cannot store a vote, and so stops replying.
+ */
 static bool logs_are_full(const struct ctl_snapshot *snap)
 {
 	return snap->st.state & (RAFT_STATUS_FULL | RAFT_STATUS_QUORUM_FULL);
@@ -111,7 +117,10 @@ static void lag_health(const struct ctl_watch *w, unsigned int i, struct ctl_hea
 	if (late <= slow_ns(&w->snap.st) || p->heard_ns > slow_ns(&w->snap.st))
 		return;
 	raft_duration_format(late, time, sizeof(time));
-	/* The entries were sent, or are held back until the member writes those in flight. */
+	/*
+	 * Blame the member's disk if the missing entries have already been sent, or if the leader
+	 * holds them back until the member has written the entries in flight.
+	 */
 	sent = p->flags & RAFT_PEER_REPLICATE &&
 	       (p->next > m->index || (p->inflight && p->match == m->match));
 	if (sent)
@@ -143,8 +152,9 @@ static void other_address(const struct raft_ioc_peer *p, struct ctl_health *h)
 }
 
 /*
- * Guess why a member is silent.  Followers ignore a node with the wrong key or Id, so only the
- * leader's datagrams reveal such a mismatch.
+ * Guess why a member is silent.  If this node has the wrong key or group Id, followers send it
+ * nothing, and only the leader's datagrams reveal the mismatch.  So a mismatch with one member may
+ * also explain the silence of the others.
  */
 static const char *silence_guess(const struct ctl_snapshot *snap)
 {
@@ -319,7 +329,7 @@ const char *ctl_health_label(const struct ctl_health *h, char label[CTL_LABEL_LE
 	return label;
 }
 
-/* Print the alarms, and why members cannot take part, as lines of the status. */
+/* For raftctl status: print the alarms, and explain each member that is not working properly. */
 void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct ctl_watch once = { .snap = *snap };

@@ -11,7 +11,10 @@
 
 unsigned int ctl_node_verdicts(const struct ctl_watch *w, struct ctl_health *out);
 
-/* The delay at which the kernel also warns. A leader steps down at four times this delay. */
+/*
+ * Return the delay above which a disk or a member counts as slow.  The kernel warns at the same
+ * threshold.  A leader steps down if a write takes four times as long.
+ */
 static inline uint64_t slow_ns(const struct raft_ioc_status *st)
 {
 	return st->election_timeout_ms * RAFT_NS_PER_MS / 4;
@@ -28,7 +31,7 @@ static inline void trouble(struct ctl_health *h, const char *word, const char *f
 	va_end(ap);
 }
 
-/* @p is NULL for this node. */
+/* Did the last snapshot of member @p fail for lack of disk space?  @p is NULL for this node. */
 static inline bool is_disk_full(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
 	if (p)
@@ -50,7 +53,11 @@ static inline void disk_bad(struct ctl_health *h)
 		"its disk fails or hangs when read, or has become read-only: repair it before you stop another node");
 }
 
-/* Halfway through a key rotation, a member may reject this node's key, but not vice versa. */
+/*
+ * Does @p fail to receive this node's datagrams although both use the same key?  With different
+ * keys, an unfinished key rotation is the likelier cause: @p rejects our key, while we accept its
+ * key.
+ */
 static inline bool is_deaf(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
 {
 	return p->cause == RAFT_CAUSE_DEAF && p->key == st->keys[0];

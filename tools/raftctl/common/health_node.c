@@ -24,7 +24,10 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 		   "raftctl resize makes room, or RetainEntries if no state machine exists";
 }
 
-/* Return a sentence if too many other logs are full, or NULL.  A leader names them instead. */
+/*
+ * Return an explanation if full logs on other nodes block commits, or else NULL.  A leader gets
+ * NULL too, because its status lists each member whose log is full.
+ */
 const char *ctl_quorum_full_note(const struct ctl_snapshot *snap)
 {
 	if (!(snap->st.state & RAFT_STATUS_QUORUM_FULL) || snap->st.state & RAFT_STATUS_FULL ||
@@ -53,7 +56,10 @@ static void no_member(const struct ctl_watch *w, struct ctl_health *h)
 		trouble(h, "BLANK", "it is not a member yet");
 }
 
-/* A node of a working group is not to blame for a conflict with another member. */
+/*
+ * Report an alarm against this node.  Skip an alarm about another member while the group has a
+ * leader, because that alarm is then reported against the other member.
+ */
 static void alarmed(const struct ctl_watch *w, struct ctl_health *h)
 {
 	const struct raft_ioc_status *st = &w->snap.st;
@@ -94,7 +100,7 @@ static void log_full(const struct ctl_watch *w, struct ctl_health *h)
 
 static void own_disk_bad(const struct ctl_watch *w, struct ctl_health *h)
 {
-	/* The next command would stop this node. */
+	/* A bad disk counts as an outage, because writing the next command would stop this node. */
 	h->severity = CTL_OUTAGE;
 	if (w->snap.st.state & RAFT_STATUS_DISK_BAD)
 		disk_bad(h);
@@ -108,7 +114,10 @@ static void disk_slow(const struct ctl_watch *w, struct ctl_health *h)
 
 	raft_duration_format(busy ? st->disk_busy_ns : st->disk_last_ns, took, sizeof(took));
 	if (busy) {
-		/* A sole voter keeps leading with a hung disk. */
+		/*
+		 * A hung disk on the leader is an outage.  A leader normally steps down, but a sole
+		 * voter keeps leading.
+		 */
 		if (leads && st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS)
 			h->severity = CTL_OUTAGE;
 		trouble(h, "SLOW DISK", "its disk has not completed a write after %s", took);
@@ -118,7 +127,7 @@ static void disk_slow(const struct ctl_watch *w, struct ctl_health *h)
 			"its writes stay slow, which can slow the whole group: %scheck the disk",
 			st->n_peers > 1 ? "run raftctl transfer, then " : "");
 	} else if (st->disk_last_ns > slow_ns(st)) {
-		/* An idle node's last write can be days old. */
+		/* One slow write on an idle node is only a note, because it may be days old. */
 		if (!w->is_writing && !(st->state & RAFT_STATUS_DISK_SLOW))
 			h->severity = CTL_NOTE;
 		trouble(h, "SLOW DISK", "its disk took %s for the last write", took);
@@ -207,7 +216,10 @@ unsigned int ctl_node_verdicts(const struct ctl_watch *w, struct ctl_health *out
 	unsigned int i, n = 0;
 
 	for (i = 0; i < N_RULES; i++) {
-		/* The rest of a failed node's status is frozen, but its log can still move. */
+		/*
+		 * A failed node no longer updates its status, so skip most rules.  Its log file can
+		 * still be moved or deleted, so do check for that.
+		 */
 		if (w->snap.st.failed && rules[i] != failed && rules[i] != log_moved)
 			continue;
 		out[n] = (struct ctl_health) { .node = w->snap.st.node_id };

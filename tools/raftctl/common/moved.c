@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * moved.c - the lines of the status about members whose address is not the one in the log.
+ * moved.c - reports members whose actual address differs from their address in the Raft log.
  */
 #include "common.h"
 
@@ -24,7 +24,10 @@ bool ctl_same_address(const struct raft_ioc_member *a, const struct raft_ioc_mem
 	       !memcmp(a->addr, b->addr, sizeof(a->addr));
 }
 
-/* Has this node left its address in the log, without a raftctl renumber since? */
+/*
+ * Does this node's actual address differ from the address that the group has for it?  A pending
+ * change from raftctl renumber takes precedence over the address in the log.
+ */
 bool ctl_has_moved(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
@@ -37,7 +40,10 @@ bool ctl_has_moved(const struct ctl_snapshot *snap)
 		return true;
 	if (raft_addr_is_local(&logged))
 		return false;
-	/* A group's device also works in a container that does not see the host's addresses. */
+	/*
+	 * The address is not on any local interface.  That proves nothing in a container that uses
+	 * a per-group device, because the container cannot see the host's addresses.
+	 */
 	return !(rko_network_is_private() && raft_ioc_is_confined(snap->st.name));
 }
 

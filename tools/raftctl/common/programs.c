@@ -17,7 +17,7 @@
 #define UNNAMED_RISK	"it may get another group when it restarts"
 #define UNNAMED_CURE	"give it its group's name, or /dev/raft-NAME/log"
 
-/* The text is empty if the process has gone. */
+/* Read /proc/@pid/@name into @text.  The result is empty if the process has exited. */
 static const char *proc_read(int pid, const char *name, char *text, size_t size)
 {
 	char path[64];
@@ -43,7 +43,10 @@ static bool shares_network(int pid)
 	       (!stat(path, &other) && own.st_ino == other.st_ino);
 }
 
-/* Groups of different network namespaces can have the same name. */
+/*
+ * Does the descriptor described by @fdinfo belong to a group in our network namespace?  The name
+ * alone does not tell, because groups in different namespaces can share a name.
+ */
 static bool is_local_group(int pid, const char *fdinfo)
 {
 	if (strstr(fdinfo, "raft-bound-by:\tdevice\n"))
@@ -73,7 +76,7 @@ static bool has_open(int pid, const char *group, bool only_unnamed)
 	return found;
 }
 
-/* Print one indented line for each process but this one. */
+/* List the other processes that have @group open, one per line. */
 static void programs_print(FILE *out, const char *group, bool only_unnamed, const char *indent)
 {
 	DIR *proc = opendir("/proc");
@@ -100,7 +103,7 @@ void ctl_programs_print(FILE *out, const char *group)
 	programs_print(out, group, false, "  ");
 }
 
-/* The lines of the status about RAFT_STATUS_UNNAMED. */
+/* For raftctl status: warn of programs that attached to the group without giving its name. */
 void ctl_unnamed_print(FILE *out, const struct raft_ioc_status *st)
 {
 	if (!(st->state & RAFT_STATUS_UNNAMED))
@@ -130,7 +133,10 @@ static int unnamed_warn(const char *group, void *unused)
 	return CTL_OK;
 }
 
-/* After the start of a group through @fd, warn of the programs that could now bind to it. */
+/*
+ * Call this after starting a group through @fd.  It warns of programs that attached to a group
+ * without giving its name, because they could get the new group when they restart.
+ */
 void ctl_unnamed_warn(int fd)
 {
 	if (raft_ioc_feature_bits(fd) & RAFT_FEATURE_GROUP_DEVICE)

@@ -33,7 +33,7 @@ void progress_start(const char *label, enum progress_unit unit)
 		return;
 	if (!line.draw_at)
 		line.draw_at = isatty(STDERR_FILENO) ? raft_clock_ns() + DELAY_NS : UINT64_MAX;
-	/* The new phase may block, so the old label must not wait for the next redraw. */
+	/* Show the new label at the next update, because the new phase may then block for long. */
 	if (line.drawn)
 		line.draw_at = raft_clock_ns();
 	snprintf(line.label, sizeof(line.label), "%s", label);
@@ -46,10 +46,13 @@ static void draw(const char *text)
 	int width = strlen(text);
 	struct winsize size;
 
-	/* A background job would overwrite the shell's prompt, and a boot script the console. */
+	/*
+	 * Draw only in the terminal's foreground job.  A background job would overwrite the shell's
+	 * prompt, and a boot script would overwrite console messages.
+	 */
 	if (tcgetpgrp(STDERR_FILENO) != getpgrp())
 		return;
-	/* A carriage return cannot undo a line wrap. */
+	/* Truncate the text to the terminal's width, because a wrapped line cannot be redrawn. */
 	if (!ioctl(STDERR_FILENO, TIOCGWINSZ, &size) && size.ws_col && width >= size.ws_col)
 		width = size.ws_col - 1;
 	fprintf(stderr, "\r%-*.*s%s", line.width, width, text, width ? "" : "\r");

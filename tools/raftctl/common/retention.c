@@ -17,14 +17,20 @@ static uint64_t entry_bytes(const struct raft_ioc_status *st)
 	uint64_t used = st->log_size - min_t(uint64_t, st->log_size, unused);
 	uint64_t held = st->last + 1 - st->first;
 
-	/* After compaction, the unusable end of the ring also counts as used. */
+	/*
+	 * After a compaction, @used also includes unusable space at the end of the log's ring
+	 * buffer.  That inflates the average, so then trust it only if the log is well filled.
+	 */
 	if (held && (st->first == 1 ? held >= SAMPLE_ENTRIES || used > st->log_size / 2 :
 		     held < st->retain_entries && used > st->log_size / 8 * 5))
 		return used / held ?: 1;
 	return raft_disk_record_bytes(1);
 }
 
-/* Return a sentence if the size of the log decides how much is retained, or else NULL. */
+/*
+ * Return a warning if the log is too small to keep as much as RetainEntries or RetainBytes asks
+ * for.  Otherwise return NULL.
+ */
 const char *ctl_retention_note(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;

@@ -16,13 +16,20 @@
 #include <unistd.h>
 
 #define QUERY_S		10
-#define ADOPT_S		30	/* The node already runs, so the unit only syncs NAME.place. */
+/*
+ * The time limit for starting the unit of a node that already runs.  It can be short, because the
+ * unit then only syncs the NAME.place file, which records the log that the node uses.
+ */
+#define ADOPT_S		30
 #define JOB_S		100	/* Longer than systemd's default timeout of 90 s. */
 #define ENDLESS_STOP_S	3600
 #define NOTICE_S	15
 #define POLL_US		5000
 
-/* The unit runs in systemd's network namespace, so it cannot manage a group in any other. */
+/*
+ * Is systemd running, and in our network namespace?  Its units run in its own namespace, so they
+ * cannot manage a group in another one.
+ */
 bool ctl_systemd_runs(void)
 {
 	struct stat own, init;
@@ -58,7 +65,10 @@ static bool systemctl_wait(pid_t pid, const char *const args[], unsigned int lim
 	return !status;
 }
 
-/* @args ends with NULL.  Unless @out is negative, it gets the output, and errors are discarded. */
+/*
+ * Run systemctl with the NULL-terminated @args, and return true on success.  If @out is a file
+ * descriptor, stdout goes there and stderr is discarded.
+ */
 static bool systemctl(const char *const args[], unsigned int limit_s, int out)
 {
 	char *argv[CTL_SYSTEMCTL_ARGS + 2] = { "systemctl", "--quiet" };
@@ -106,7 +116,10 @@ static char *unit_show(const char *unit, const char *properties, char text[CTL_S
 	return ctl_systemctl_output(args, text);
 }
 
-/* An operator may give a slow service more time to stop.  systemd prints it as "1h 2min 30s". */
+/*
+ * Return the stop timeout of @unit, which an operator may have raised for a slow service. systemctl
+ * prints the timeout in the form "1h 2min 30s".
+ */
 static unsigned int stop_timeout_s(const char *unit)
 {
 	char text[CTL_SYSTEMCTL_TEXT], *rest = unit_show(unit, "TimeoutStopUSec", text), *word;
@@ -167,7 +180,7 @@ char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
 	char unit[NAME_MAX], *to = text;
 
 	unit_show(unit_name("raft", name, unit), "Requires,Wants", text);
-	/* systemctl quotes a name that has a backslash. */
+	/* Undo the quoting that systemctl applies to a unit name with a backslash. */
 	for (const char *from = text; *from; from++) {
 		if (from[0] == '\\' && from[1] == '\\')
 			from++;
@@ -179,8 +192,8 @@ char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
 }
 
 /*
- * Queue the units that start with the group, such as its keeper. Skip mount units, which might hide
- * the log.
+ * Queue start jobs for the units that start with the group, such as raft-lead@NAME.  Skip mount
+ * units, because a new mount might cover the log file that the node already has open.
  */
 static void dependencies_start(const char *name)
 {
@@ -215,9 +228,10 @@ static bool runs_in(const char *unit)
 }
 
 /*
- * Make the unit of a running node active, or a shutdown would not stop the node.  The job ignores
- * the unit's dependencies, because they may be waiting for the caller.  This waits for the job,
- * because a queued one could revive the node after raftctl down.
+ * Start the systemd unit of a node that already runs, so that systemd stops the node at shutdown.
+ * The start job ignores the unit's dependencies, because they may be waiting for the caller.  Wait
+ * for the job to finish: a job that stayed queued could restart the node after a later raftctl
+ * down.
  */
 void ctl_unit_start(const char *name)
 {

@@ -42,7 +42,7 @@ void ctl_guess_try(struct ctl_guess *guess, const char *candidate)
 	distance = edit_distance(guess->typed, n, candidate, m);
 	if (n > 2 && !strncmp(guess->typed, candidate, n))
 		distance = MIN(distance, 1);
-	/* In a short word, two edits can lead to any other word. */
+	/* Allow fewer edits in a short word, where two edits would match unrelated words. */
 	if (distance > (n > 5 ? 2 : n > 1) || (guess->best && distance >= guess->distance))
 		return;
 	guess->best = candidate;

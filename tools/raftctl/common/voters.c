@@ -10,7 +10,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* In election timeouts. A node without a leader campaigns at least once every two timeouts. */
+/*
+ * A node that does not lead counts a member as reachable for this many election timeouts after its
+ * last message.  That suffices, because a leaderless node campaigns at least every two timeouts.
+ */
 #define ASKS_WITHIN	3
 
 #define POLL_US		50000
@@ -47,7 +50,10 @@ bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 	return p->heard_ns < ASKS_WITHIN * st->election_timeout_ms * RAFT_NS_PER_MS;
 }
 
-/* A full, lagging voter replies to heartbeats, but cannot help to commit a new leader's no-op. */
+/*
+ * Can @p store new entries?  Being reachable is not enough: a lagging voter with a full log replies
+ * to heartbeats, but cannot help to commit even a new leader's no-op entry.
+ */
 static bool stores_entries(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
 	if (p->flags & RAFT_PEER_SELF)
@@ -94,8 +100,9 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 }
 
 /*
- * Was @p alive within the last @ns? A follower has only the leader's report that another follower
- * is not stalled, and has replied within about one election timeout.
+ * Was @p alive within the last @ns?  Followers do not hear each other, so a follower relies on the
+ * RAFT_PEER_FOLLOWS flag from the leader.  That flag means that @p is not stalled, and has replied
+ * to the leader within about one election timeout.
  */
 static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
 			 uint64_t ns)
@@ -118,7 +125,11 @@ static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t withi
 	if (m.voters < 3 || !self || !votes(self, old) || !ctl_heard(snap, self) ||
 	    (!snap->st.leader && m.heard < m.needed))
 		return false;
-	/* A stalled follower is no part of any quorum.  A full leader commits nothing anyway. */
+	/*
+	 * A follower that has stalled on a full log contributes to no quorum, so it may stop.  A
+	 * leader with a full log commits nothing anyway, so the loop below counts its stalled
+	 * voters too.
+	 */
 	if (is_full && snap->st.role != RAFT_ROLE_LEADER && !(self->flags & RAFT_PEER_FOLLOWS))
 		return false;
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
@@ -192,7 +203,10 @@ bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 	return true;
 }
 
-/* Describe the voters that the leader hears, but that count as failed.  False if there are none. */
+/*
+ * On the leader: if some reachable voters cannot store entries, write a warning to @buf and return
+ * true.
+ */
 bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 {
 	struct ctl_majority m;
@@ -205,7 +219,7 @@ bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 	return true;
 }
 
-/* As ctl_voters(), but as a phrase that needs no label. */
+/* Like ctl_voters(), but the text includes the word "voters", so it can be used in a sentence. */
 bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size)
 {
 	const struct raft_ioc_status *st = &snap->st;
