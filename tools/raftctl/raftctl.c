@@ -83,7 +83,7 @@ static const struct ctl_command *command_find(const char *name)
 	return NULL;
 }
 
-/* Words from other tools, and the command that does the same here. */
+/* Command names that users know from other tools, each with the raftctl command to suggest. */
 static const char * const synonyms[][2] = {
 	{ "add", "member add" },
 	{ "cat", "tail" },

@@ -77,7 +77,10 @@ static bool has_read(const struct check *c)
 	return !c->barrier && st->leader && st->term == c->barrier_term;
 }
 
-/* The timeout may be below the heartbeat interval, so the last poll accepts a recent heartbeat. */
+/*
+ * Has the leader been heard since the check began?  The --timeout may be shorter than the heartbeat
+ * interval, so the last poll also accepts a heartbeat from shortly before the check.
+ */
 static bool hears_leader(const struct check *c, bool is_last)
 {
 	const struct raft_ioc_status *st = &c->watch.snap.st;
@@ -87,7 +90,10 @@ static bool hears_leader(const struct check *c, bool is_last)
 			  (is_last && leader->heard_ns <= 2 * st->heartbeat_ms * RAFT_NS_PER_MS));
 }
 
-/* A barrier needs only heartbeats, so it also completes in a group that can store nothing. */
+/*
+ * Has the group committed an entry during the check, or is nothing waiting to commit?  A read
+ * barrier does not show this: it needs only heartbeats, so it succeeds even if no node can write.
+ */
 static bool commits(const struct check *c)
 {
 	const struct raft_ioc_status *st = &c->watch.snap.st;
@@ -114,7 +120,10 @@ static void require_service(struct check *c, bool is_last)
 	}
 }
 
-/* Require fresh replies: a voter that just stopped or restarted does not look faulty yet. */
+/*
+ * Require every voter to reply during this check.  The status alone would not yet show a fault for
+ * a voter that has just stopped or restarted.
+ */
 static void require_voters(struct check *c)
 {
 	const struct ctl_snapshot *snap = &c->watch.snap;
@@ -123,7 +132,10 @@ static void require_voters(struct check *c)
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
 		if (p->flags & RAFT_PEER_SELF)
 			continue;
-		/* Learners take no part in a barrier, so their next reply may be far off. */
+		/*
+		 * Learners are exempt.  The read barrier does not ask them for a reply, so they may
+		 * send none during the check.
+		 */
 		if (p->heard_ns > c->elapsed && !(p->flags & RAFT_MEMBER_LEARNER))
 			cause_add(c, p->id, "SILENT", "it has not replied during this check");
 		else if (p->match < c->first.commit)
@@ -173,7 +185,7 @@ static int read_and_look(struct check *c, int fd)
 
 	if (is_witness(&c->watch.snap.st) || has_read(c))
 		return look(c, fd);
-	/* A kernel timer can be late by an eighth of its length. */
+	/* Shorten the timeout by an eighth, because a kernel timer can fire that much late. */
 	c->barrier = raft_ioc_read(fd, 0, MAX(ms - ms / 8, 1), &index);
 	err = c->barrier == -ECANCELED ? c->barrier : look(c, fd);
 	c->barrier_term = c->watch.snap.st.term;

@@ -294,7 +294,10 @@ static void services_print(FILE *out, const struct metric *m, const struct group
 	}
 }
 
-/* raft-backup@.service leaves this file after a failure, even if raftctl never ran. */
+/*
+ * Export whether the last backup failed. raft-backup@.service creates NAME.backup-failed after any
+ * failure, even one that kept raftctl from running.
+ */
 static void backups_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap;
@@ -325,7 +328,10 @@ static void up_print(FILE *out, const char *name, uint64_t group_id, uint32_t no
 		node, group_id, up);
 }
 
-/* An invalid configuration may be why the group is stopped, so export it too, with ids of 0. */
+/*
+ * Export a stopped group as down.  If its configuration file is invalid, which may be why the group
+ * is stopped, export 0 for the node id and the group id.
+ */
 static void stopped_print(FILE *out, const char *name)
 {
 	FILE *quiet = fopen("/dev/null", "we");
@@ -363,7 +369,10 @@ static void configured_print(FILE *out, const struct groups *all)
 	free(list);
 }
 
-/* If raft_member vanished when a node leaves, RaftGroupStopped would report a stopped node. */
+/*
+ * Keep exporting raft_member, as 0, for groups that this node has left.  If the series vanished,
+ * the Prometheus alert RaftGroupStopped would mistake the departure for a stopped node.
+ */
 static void left_print(FILE *out, const struct groups *all)
 {
 	struct ctl_place place;
@@ -454,7 +463,7 @@ static int file_write(const char *path, const struct groups *all)
 
 	if (out) {
 		metrics_print(out, all);
-		/* The exporter runs as another user. */
+		/* Make the file world-readable, because the exporter runs as another user. */
 		umask(0);
 		if (!(ferror(out) | fclose(out)))
 			err = replace_file(path, text, 0644, REPLACE_CONCURRENT | REPLACE_NO_SYNC);

@@ -77,7 +77,7 @@ static void signal_take(int sig)
 		sigaction(sig, &note, NULL);
 }
 
-/* The number after " KEY=". */
+/* Return the number that follows @key, such as " term=", in a trace event; 0 if @key is absent. */
 static uint64_t number(const char *event, const char *key)
 {
 	const char *at = strstr(event, key);
@@ -85,7 +85,7 @@ static uint64_t number(const char *event, const char *key)
 	return at ? strtoull(at + strlen(key), NULL, 0) : 0;
 }
 
-/* The word after " KEY=". */
+/* Copy the word that follows @key, such as " role=", from a trace event into @buf. */
 static void word(const char *event, const char *key, char *buf, size_t size)
 {
 	const char *at = strstr(event, key);
@@ -123,7 +123,7 @@ static void put_line(struct recording *r, uint64_t us, const char *fmt, ...)
 
 	if (!r->begin)
 		r->begin = us;
-	/* Events from before the first line get time 0. */
+	/* Times are relative to the first recorded line.  Clamp earlier events to 0. */
 	us = us > r->begin ? us - r->begin : 0;
 	at = snprintf(line, sizeof(line), "%llu.%03llu000 ", (ull)us / 1000, (ull)us % 1000);
 	va_start(ap, fmt);
@@ -197,7 +197,10 @@ static void message_put(struct recording *r, uint64_t us, const char *event)
 	sender_take(r, us, type, event);
 }
 
-/* Track a log write.  A leader uses its own term; a follower copies the leader's entry terms. */
+/*
+ * Track a log write.  The trace event lacks the terms of the entries, so infer them: a leader
+ * writes entries of its current term, and a follower's entries have the same terms as the leader's.
+ */
 static void persist_take(struct recording *r, struct node *n, const char *event)
 {
 	uint64_t first = number(event, " first="), last = number(event, " last="), i;
@@ -243,7 +246,10 @@ static void down_put(struct recording *r, uint64_t us, struct node *n, const cha
 
 static void state_take(struct recording *r, uint64_t us, struct node *n, const char *event)
 {
-	/* The WAL thread can trace a completed write before the core has processed it. */
+	/*
+	 * Do not let the durable index go backwards.  The WAL thread can trace a completed write
+	 * before the Raft core learns of it, so this event may carry an older index.
+	 */
 	uint64_t written = *n->role ? n->durable : 0;
 
 	if (number(event, " stopped=")) {

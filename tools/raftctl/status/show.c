@@ -52,7 +52,10 @@ static int ctl_show(int argc, char **argv)
 
 	if (group_option(argc, argv, &group))
 		return CTL_USAGE;
-	/* The last argument is a field if it names one. With two arguments, it must. */
+	/*
+	 * Treat the last argument as FIELD if a field has that name.  If a group is also given, the
+	 * last argument must be a field.
+	 */
 	if (optind < argc && ctl_field_exists(argv[argc - 1]))
 		field = argv[argc - 1];
 	if (!field && argc - optind + !!group >= 2)

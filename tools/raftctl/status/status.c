@@ -90,7 +90,10 @@ static void snapshot_print(FILE *out, const struct raft_ioc_status *st)
 			(unsigned long long)st->coming, has, total);
 }
 
-/* The log of a service has no state machine that could take a snapshot. */
+/*
+ * Does the operator have to set a retention limit?  That is so if the group runs a service of
+ * raftctl lead and its log needs compacting, but no state machine exists to take a snapshot.
+ */
 static bool needs_retention(const struct ctl_snapshot *snap)
 {
 	struct ctl_service service;
@@ -107,7 +110,10 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 	ctl_service_look(snap, &service);
 	if (service.exists || !snap->st.snapshot)
 		return service.owns_log;
-	/* A voter without a keeper knows of the service only from the other members' fitness. */
+	/*
+	 * raftctl lead does not run on this node.  Assume that it runs elsewhere in the group if
+	 * any member reports its fitness to lead.
+	 */
 	for (unsigned int i = 0; i < snap->st.n_peers; i++)
 		if (snap->peers[i].flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT))
 			return true;
@@ -115,13 +121,14 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 }
 
 /*
- * Will the log fill up?  Ignore past compactions: a restart may have dropped the retention limit.
+ * Will the log eventually fill up because nothing compacts it?  An earlier compaction proves
+ * nothing, because the node may since have been restarted without its retention limit.
  */
 static bool will_fill(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 
-	/* On an old module, a snapshot is the only sign of a state machine. */
+	/* An old module does not report state machines, so assume one if a snapshot exists. */
 	if (st->snapshot && !(snap->features & RAFT_FEATURE_STATE_MACHINE))
 		return false;
 	return st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
@@ -216,7 +223,10 @@ static void members_print(FILE *out, const struct ctl_snapshot *snap)
 			st->transferring);
 }
 
-/* A witness refuses to vote for a node that lags behind it, but cannot help that node catch up. */
+/*
+ * Explain why there may be no leader although a quorum is reachable.  A witness refuses to vote for
+ * a node whose log is behind its own.  It stores no commands, so it cannot help that node catch up.
+ */
 static void witness_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	uint32_t witnesses = 0, absent = 0;
@@ -299,8 +309,9 @@ static void counters_print(FILE *out, const struct raft_ioc_status *st)
 		fprintf(out, "  refused  %llu messages that contradict the committed log\n",
 			(unsigned long long)st->conflicts);
 	/*
-	 * The counter stays set after the conflict ends, so also require an active alarm.  Old
-	 * modules, which report no history, have no alarm field.
+	 * The counter stays nonzero after the conflict ends, so print ALARM only while an alarm is
+	 * active.  Old modules have no alarm field, so there the counter alone decides.  They are
+	 * recognized by st->history being 0.
 	 */
 	if (st->conflicts && (st->alarm || !st->history))
 		fprintf(out,
@@ -314,7 +325,7 @@ static void counters_print(FILE *out, const struct raft_ioc_status *st)
 		fprintf(out, "  pending  %u proposals of this node\n", st->pending);
 }
 
-/* While the key "none" is accepted, anyone can act as a member. */
+/* Does the group accept unauthenticated datagrams?  If so, anyone can pose as a member. */
 static bool keys_plain(const struct raft_ioc_status *st)
 {
 	uint32_t i;
@@ -325,7 +336,10 @@ static bool keys_plain(const struct raft_ioc_status *st)
 	return !st->n_keys;
 }
 
-/* Details of rejected datagrams are unauthenticated, and may be forged. */
+/*
+ * Print the key ids and the counts of rejected datagrams.  The "last unknown key" comes from a
+ * datagram that was not authenticated, so it may be forged.
+ */
 static void keys_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char words[RAFT_KEYS_WORDS], word[RAFT_KEY_WORD];
@@ -389,7 +403,7 @@ const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer
 	return kind;
 }
 
-/* The table is only as wide as its addresses, roles and indexes need. */
+/* The column widths of the member table, fitted to the longest values. */
 struct widths {
 	int addr;
 	int role;
@@ -474,7 +488,10 @@ static void timeouts_warn(FILE *out, const struct ctl_snapshot *snap)
 	}
 }
 
-/* Warn of a group id mismatch.  The OTHER ID line has more detail, but scripts may match this. */
+/*
+ * Warn of members that use another group id.  The OTHER ID line of the status gives more detail,
+ * but this warning stays because scripts may match it.
+ */
 static void groups_warn(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
@@ -512,7 +529,7 @@ static void paths_print(FILE *out, const struct ctl_snapshot *snap)
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
 		if (ctl_path(p, path))
 			fprintf(out, "  path     to node %u: %s\n", p->id, path);
-		/* A member with a full disk cannot catch up from a log of any size. */
+		/* Do not suggest a larger log if the member's disk is full: it would not help. */
 		if (p->log_size_needed && !(p->flags & RAFT_PEER_DISK_FULL))
 			fprintf(out,
 				"  WARNING  log too small for node %u: it needs LogSize = %lluM%s\n",

@@ -28,7 +28,10 @@ const char *ctl_style(enum ctl_style style)
 	return style == CTL_PLAIN ? "" : "\033[1m";
 }
 
-/* Return how many bytes of @text go on a line of @width: whole words, or else all of @text. */
+/*
+ * Return how many bytes of @text fit on a line of @width columns, breaking between words.  If there
+ * is no place to break, return the whole length.
+ */
 int ctl_wrap(const char *text, int width)
 {
 	const char *end;
@@ -65,13 +68,19 @@ static enum ctl_style style_of(const char *line, enum ctl_style previous)
 
 	if (indent > 2)
 		return previous;
-	/* Scripts look for the first line, even on a terminal. */
+	/*
+	 * Leave notes and the unindented heading plain.  Scripts match the heading even on a
+	 * terminal, so it must have no escape sequences.
+	 */
 	if (!indent || !strncmp(line, "  NOTE ", 7))
 		return CTL_PLAIN;
 	return strspn(line + indent, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") > 1 ? CTL_BAD : CTL_PLAIN;
 }
 
-/* On a narrow terminal, cut off the leader's right-aligned columns after MATCH. */
+/*
+ * Return the width at which to cut off the member table on a narrow terminal.  Only the columns
+ * after MATCH, which a leader prints, may be dropped.  INT_MAX means that nothing is cut.
+ */
 static int table_width(const char *head, int width)
 {
 	const char *match = strstr(head, "MATCH");

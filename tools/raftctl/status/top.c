@@ -117,7 +117,10 @@ static void member_put(struct top *t, const struct group *g, const struct raft_i
 		 ctl_role(&g->watch.snap, p), lag, heard, h->word, addr);
 }
 
-/* The remedy comes last, so wrap the sentence instead of cutting it off. */
+/*
+ * Print a member's diagnosis.  Wrap a long one, because truncation would lose the advice at its
+ * end.
+ */
 static void why_put(struct top *t, uint32_t id, const char *why)
 {
 	char label[24];
@@ -380,7 +383,7 @@ static int options_read(int argc, char **argv, const char **group, struct top *t
 	return ctl_group_arg(argc, argv, group);
 }
 
-/* Without a terminal that can move the cursor the page is printed once. */
+/* If stdout is not a terminal that can move the cursor, print the page once and exit. */
 static int ctl_top(int argc, char **argv)
 {
 	const char *group = NULL;

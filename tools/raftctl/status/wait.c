@@ -37,7 +37,10 @@ static int options_read(int argc, char **argv, struct wait_args *args)
 	return CTL_OK;
 }
 
-/* The last explanation, without the durations, which always change. */
+/*
+ * The explanation that was last printed, kept to avoid repeating it.  Durations are left out,
+ * because they differ at every poll.
+ */
 struct told {
 	char quorum[CTL_VOTERS_LEN];
 	const char *words[RAFT_NODES_MAX];
