@@ -56,7 +56,10 @@ bool setup_same_host(const struct raft_ioc_member *a, const struct raft_ioc_memb
 	return a->family == b->family && !memcmp(a->addr, b->addr, sizeof(a->addr));
 }
 
-/* Find the interface that has the address @m. With ip_nonlocal_bind, bind(2) would accept any. */
+/*
+ * Find the interface that has the address @m. A trial bind(2) would not prove that the address is
+ * local, because it accepts any address if ip_nonlocal_bind is set.
+ */
 static bool interface_find(const struct raft_ioc_member *m, char name[IF_NAMESIZE])
 {
 	struct raft_ioc_member own;
@@ -81,7 +84,7 @@ static bool is_floating(const struct raft_ioc_member *m, char interface[IF_NAMES
 	return interface_find(m, interface) && ctl_address_floats(m, interface);
 }
 
-/* Has raftctl lead added this address to the machine? */
+/* Is @m a floating IP address that raftctl lead has added to this machine? */
 bool setup_address_floats(const struct raft_ioc_member *m)
 {
 	char interface[IF_NAMESIZE];
@@ -224,7 +227,10 @@ bool setup_address_towards(const struct raft_ioc_member *to, struct raft_ioc_mem
 	return true;
 }
 
-/* Take the source address of the default route, or else the only address.  IPv4 comes first. */
+/*
+ * Choose this machine's address: the source address of the default route or, without such a route,
+ * the machine's only routable address. IPv4 is preferred to IPv6.
+ */
 int setup_address_detect(struct raft_ioc_member *m)
 {
 	/* Addresses that are reserved for documentation match only a default route. */

@@ -19,7 +19,7 @@
 struct check {
 	struct raft_conf conf;
 	uint32_t stated_node;		/* the id from Node or --node, or 0 */
-	bool installed;			/* the file was named as a group of /etc/raft */
+	bool installed;			/* the file is a group's configuration in /etc/raft */
 	bool as_if;			/* --node was given */
 	bool strict;
 	const char *skipped;		/* why this machine is not checked, or NULL */
@@ -31,8 +31,8 @@ struct check {
 };
 
 /*
- * Might the node's address still be added? Not if this machine has another member's address, which
- * suggests that Node is wrong.
+ * Is the node's address missing from this machine, but might be added before the start? If the
+ * machine has another member's address, assume instead that the Node setting is wrong.
  */
 static bool address_may_come(const struct check *c)
 {
@@ -72,7 +72,10 @@ static int node_check(struct check *c)
 	return !c->skipped && raft_conf_node(&c->conf, stderr) ? CTL_USAGE : CTL_OK;
 }
 
-/* Should an unreadable key file only warn? It may be undeployed, another node's, or root-only. */
+/*
+ * Is the key file unreadable for a reason that deserves only a warning? The file may not be
+ * deployed yet, may be on another node, or may be readable only by root.
+ */
 static bool keys_out_of_reach(const struct check *c)
 {
 	char path[PATH_MAX];
@@ -132,7 +135,7 @@ static int module_check(struct check *c)
 	char version[CTL_VERSION_LEN];
 
 	if (fd == -ENOENT) {
-		/* Only a warning, because raftctl up --module can load one from anywhere. */
+		/* Only warn, because raftctl up --module can load the module from any path. */
 		if (!rko_module_is_loaded() && !ctl_module_installed(version))
 			ctl_warn("%s: warning: the module raft is not installed for this kernel",
 				 c->conf.file);
@@ -147,7 +150,7 @@ static int module_check(struct check *c)
 	return code ?: ctl_each_group(group_compare, c);
 }
 
-/* The kernel binds the port on all addresses. */
+/* Check that the node's UDP port is free on the wildcard address, which the module binds. */
 static int port_check(const struct check *c)
 {
 	const struct raft_addr *own = ctl_own_address(&c->conf);
@@ -161,8 +164,8 @@ static int port_check(const struct check *c)
 }
 
 /*
- * With --strict, fail where raftctl up would. The unit is stricter, because it also refuses to
- * replace a missing log, so warn about that.
+ * Compare the log with the record of the node's last start. With --strict, fail if raftctl up would
+ * fail. The systemd unit also refuses to replace a missing log, so warn if the unit would fail.
  */
 static int last_start_check(const struct check *c)
 {
@@ -207,7 +210,7 @@ static int machine_check(struct check *c)
 	       last_start_check(c);
 }
 
-/* Scripts may read the first line. */
+/* Print the result. Keep the format of the first line stable, because scripts may parse it. */
 static void result_print(const struct check *c)
 {
 	const struct raft_conf *conf = &c->conf;
@@ -218,7 +221,7 @@ static void result_print(const struct check *c)
 		learners += conf->peers[i].learner;
 	voters = conf->n_peers - learners;
 	printf("%s: good: group %s, id 0x%016llx", conf->file, conf->name, id);
-	/* A person would take "0 voters" for the size of the group. */
+	/* On a terminal, omit "0 voters", which a person would take for the size of the group. */
 	if (conf->n_peers || !isatty(STDOUT_FILENO))
 		printf(", %u voter%s, %u learner%s", voters, voters == 1 ? "" : "s", learners,
 		       learners == 1 ? "" : "s");

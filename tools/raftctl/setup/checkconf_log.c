@@ -33,7 +33,10 @@ static int refuse(const struct log_check *c, enum raft_ioc_op op, int error, con
 	return CTL_FAILED;
 }
 
-/* The folder or device of @path may be mounted or attached before the start. */
+/*
+ * Warn and return true if @error only means that the folder or device of @path is missing. It may
+ * still be mounted or attached before the node starts.
+ */
 static bool may_come(const struct log_check *c, int error, const char *path)
 {
 	if (c->strict || (error != -ENOENT && error != -ENODEV && error != -ENOLINK))
@@ -42,7 +45,7 @@ static bool may_come(const struct log_check *c, int error, const char *path)
 	return true;
 }
 
-/* A start creates the log's folder, but not the folders above it. */
+/* Could a start create the log? A start creates the log's folder, but no folders above that. */
 static int creation_check(const struct log_check *c)
 {
 	char copy[PATH_MAX], *dir;

@@ -83,10 +83,10 @@ static char *attribute(const char *dir, const char *name, char line[LINE_LEN])
 
 /* Real-time priorities; 0 is that of an ordinary thread. */
 struct priorities {
-	int program;	/* the highest in user space */
+	int program;	/* the highest priority of a user-space thread */
 	int pid;	/* the thread with that priority */
-	int irq;	/* the lowest of the interrupt threads */
-	int softirq;	/* the lowest of the ksoftirqd threads */
+	int irq;	/* the lowest priority of an interrupt thread */
+	int softirq;	/* the lowest priority of a ksoftirqd thread */
 };
 
 static void thread_note(struct priorities *p, char *stat)

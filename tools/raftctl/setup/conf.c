@@ -94,7 +94,10 @@ static void base_print(FILE *out, const struct setup_conf *c)
 	}
 }
 
-/* Find the @path of a configuration for @group_id and @node (0: any), other than that of @name. */
+/*
+ * Search /etc/raft for a configuration of @group_id and @node (0: any node) that is not named
+ * @name. If there is one, return true and set @path.
+ */
 bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, char path[PATH_MAX])
 {
 	FILE *quiet = fopen("/dev/null", "we"), *err = quiet ?: stderr;
@@ -116,8 +119,9 @@ bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, c
 }
 
 /*
- * A token does not name its group, so a machine could join again under another name.  Its node
- * would then have two logs, and the next boot might start the older one.
+ * Fail if this node is already configured under another name. A join token has the group's id but
+ * not its name, so a machine could join twice. The node would then have two logs, and the next boot
+ * might start the older log.
  */
 static int duplicate_check(const struct raft_conf *conf)
 {

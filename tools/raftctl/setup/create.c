@@ -2,11 +2,13 @@
 /*
  * create.c - create a group whose only member is this machine.
  *
- * Only the first start is given a member list, and that list is never written to the configuration.
- * NAME.conf is written only when the list is durable in the log, so an unfinished group never
- * starts at boot.  A draft of it, NAME.creating, exists from the first step to the last.  By that
- * draft, the next attempt recognizes the files of an interrupted one.  It finishes the group if the
- * log is valid, because clients may have written to it, and otherwise discards the files.
+ * Only the first start is given a member list, and that list is never written to the configuration
+ * file. NAME.conf is written only when the list is durable in the log, so an unfinished group never
+ * starts at boot.
+ *
+ * A draft of the file, NAME.creating, exists while the command runs. If the command is interrupted,
+ * the next attempt uses the draft to find the leftover files. If the log is valid, that attempt
+ * finishes the group, because clients may have written to it. Otherwise it discards the files.
  */
 #include "setup.h"
 
@@ -85,7 +87,10 @@ static bool draft_read(const char *name, char text[TEXT_MAX], struct raft_conf *
 	       !storage_find(draft, storage);
 }
 
-/* Remove all that an interrupted restore has written.  Returns false if its group has run. */
+/*
+ * Remove the files of an interrupted attempt to create the group @name. If the new group has
+ * already run, keep its files and return false.
+ */
 bool create_abandon(const char *name)
 {
 	char text[TEXT_MAX], path[PATH_MAX];
@@ -157,7 +162,10 @@ static int name_claim(struct creation *c)
 	       c->opt->force ? CTL_OK : setup_vacancy_check(&c->conf, c->self.port, NULL);
 }
 
-/* An existing key file is from an interrupted attempt, or the operator has provided it. */
+/*
+ * Generate a key, unless the key file exists. An existing file is from an interrupted attempt or
+ * from the operator, and is used as it is.
+ */
 static int key_provide(struct creation *c)
 {
 	struct raft_keyring *ring = &c->token.ring;
@@ -190,7 +198,10 @@ static int storage_fill(const struct creation *c)
 	return ret ? setup_error(RAFT_CONF_LOG_DIR, -ret) : c->opt->fill(&files, c->opt->arg);
 }
 
-/* Any membership change logs the whole list, even one that confirms this node's address. */
+/*
+ * Get the member list into the log. Every membership change logs the whole list, so request a
+ * change without effect: set this node's address to its current value.
+ */
 static int members_commit(const struct creation *c, int fd)
 {
 	const struct raft_ioc_change change = { .op = RAFT_MEMBERS_ADDRESS, .member = c->self };
@@ -234,7 +245,7 @@ static int group_begin(const struct creation *c)
 	return code;
 }
 
-/* A small command that is written by itself takes one block of the log. */
+/* Print about how many small commands fit into the log. Without batching, each takes a block. */
 static void capacity_tell(const struct creation *c)
 {
 	uint32_t block = ctl_identity_block(c->storage.path[0]);
@@ -277,7 +288,10 @@ static int group_create(struct creation *c)
 	code = setup_file_write(c->draft_path, c->text, 0644) ?: key_provide(c);
 	if (!code && c->opt->fill && !c->resumed)
 		code = storage_fill(c);
-	/* An interruption from here on would leave a running group that no reboot brings back. */
+	/*
+	 * Block signals. An interruption before the unit is enabled would leave a running group
+	 * that does not restart after a reboot.
+	 */
 	before = setup_signals_block();
 	code = code ?: group_begin(c);
 	if (!code) {
@@ -296,7 +310,7 @@ static int group_create(struct creation *c)
 	if (!c->opt->fill && !c->opt->retain_bytes)
 		capacity_tell(c);
 	instructions_print(c, enabled);
-	/* If the token was not delivered, repeating the command prints it again. */
+	/* If printing the join token failed, keep the draft, so that a rerun prints it again. */
 	if (ctl_written())
 		unlink(c->draft_path);
 	return CTL_OK;
@@ -330,7 +344,10 @@ int create_group(const struct create_options *opt)
 	return code;
 }
 
-/* Set the retention limit, and a log size at which the limit decides how much is kept. */
+/*
+ * Parse --retain. Also choose a log that is large enough to hold the retained amount, unless
+ * --log-size was given.
+ */
 static int retain_parse(const char *text, struct create_options *opt)
 {
 	uint64_t bytes, ample;
@@ -348,7 +365,10 @@ static int retain_parse(const char *text, struct create_options *opt)
 	return CTL_OK;
 }
 
-/* The options of create and restore.  A restored group has the retention limits of its backup. */
+/*
+ * Parse the options of create and restore. restore has no --retain, because it takes the retention
+ * limits from the backup.
+ */
 int create_options_parse(int argc, char **argv, bool restores, struct create_options *opt)
 {
 	static const struct option options[] = {

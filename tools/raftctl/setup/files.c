@@ -23,7 +23,10 @@ int setup_error(const char *path, int error)
 	return CTL_FAILED;
 }
 
-/* Serialize setups until this process exits, so that none removes the files of another. */
+/*
+ * Lock /etc/raft until this process exits, so that concurrent commands such as create and join
+ * cannot remove each other's files.
+ */
 int setup_lock(void)
 {
 	int ret = raft_logfile_dir_make(RAFT_CONF_DIR "/file");
@@ -44,7 +47,10 @@ int setup_lock(void)
 	return flock(fd, LOCK_EX) ? setup_error(RAFT_CONF_DIR, errno) : CTL_OK;
 }
 
-/* For /etc/raft, this is the lock of setup_lock().  It lasts until the process exits. */
+/*
+ * Lock the directory of @file until the process exits. If the directory is /etc/raft, this takes
+ * the same lock as setup_lock().
+ */
 void setup_lock_directory(const char *file)
 {
 	char copy[PATH_MAX];

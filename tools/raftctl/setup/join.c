@@ -47,7 +47,10 @@ static int conf_read(struct join *j, bool is_own)
 	return CTL_OK;
 }
 
-/* An existing file in /etc/raft is from an earlier attempt, and takes precedence over FILE. */
+/*
+ * Load @own, the group's configuration in /etc/raft, if an earlier join has left it there. It takes
+ * precedence over the FILE on the command line.
+ */
 static int own_conf_read(struct join *j, const char *own)
 {
 	uint64_t wanted = j->text ? j->conf.group_id : 0;
@@ -90,7 +93,10 @@ static bool lacks_key_file(const struct raft_conf *conf)
 	       is_missing(path);
 }
 
-/* Either the token or the key file is from before a key rotation.  Only the group knows which. */
+/*
+ * The key file lacks the join token's key, so one of the two predates a key rotation. Try the token
+ * on the group to find out which is outdated, and tell the user.
+ */
 static int key_conflict_explain(struct join *j)
 {
 	const char *name = j->conf.name, *file = *j->conf.keys ? j->conf.keys : j->path;
@@ -107,7 +113,10 @@ static int key_conflict_explain(struct join *j)
 	return CTL_USAGE;
 }
 
-/* A token never overrides existing files. */
+/*
+ * Check that the join token matches any existing configuration and key file. A token never
+ * overrides these files.
+ */
 static int token_check(struct join *j)
 {
 	const char *name = j->conf.name;
@@ -130,7 +139,7 @@ static int token_check(struct join *j)
 		;
 	if (!code && i == ring.n)
 		code = key_conflict_explain(j);
-	/* The node will use the file, which has more keys during a rotation. */
+	/* Use the key file's keys, as the node will. During a rotation, the token may lack some. */
 	j->token.ring = ring;
 	raft_keyring_wipe(&ring);
 	return code;
@@ -215,14 +224,17 @@ static int args_parse(struct join_args *args, int argc, char **argv)
 		{ "log-size", required_argument, NULL, 's' },
 		{ "timeout", required_argument, NULL, 't' },
 		{ "module", required_argument, NULL, 'm' },
-		/* Newer options have made these abbreviations ambiguous. */
+		/* Keep --lo and --t working, although they now abbreviate several options. */
 		{ "lo", required_argument, NULL, 'l' },
 		{ "t", required_argument, NULL, 't' },
 		{ }
 	};
 	int c, i;
 
-	/* Check this first: other errors would quote the token, or send it to a name server. */
+	/*
+	 * Reject a join token among the arguments before parsing them. Otherwise an error message
+	 * could quote the secret token, or a host lookup could send it to a name server.
+	 */
 	for (i = 1; i < argc; i++) {
 		if (setup_token_is_in(argv[i])) {
 			ctl_warn("join: other users can read a command line: use --token-file FILE, or paste the token at the prompt");

@@ -12,7 +12,10 @@
 /* How long to look for a leader without --timeout. */
 #define JOIN_CONTACT_MS	30000
 
-/* Longer than the leader waits for a silent new voter, which is 50 election timeouts. */
+/*
+ * How long a join may go without progress. This exceeds the 50 election timeouts for which the
+ * leader waits for a silent new voter.
+ */
 static inline uint32_t join_stall_ms(uint32_t election_timeout_ms)
 {
 	return max_t(uint32_t, 60 * election_timeout_ms, JOIN_CONTACT_MS);
@@ -31,7 +34,7 @@ struct join_args {
 	struct ctl_up_options up;
 };
 
-/* The group, as a member describes it. An older version sends no description, so @n is 0. */
+/* A member's description of its group. @n is 0 if the member's module is too old to send one. */
 struct join_group {
 	uint32_t sender;
 	uint32_t leader;
@@ -139,7 +142,7 @@ int join_wait_leader(const struct join *j);
  * @self: its id and address
  * @path: path of the configuration in /etc/raft
  * @storage: its log and snapshots
- * @place: the note of its last start before this run, if any
+ * @place: the contents of its NAME.place file before this run, if any
  * @new_keys: path of the key file if this run has created it, or empty
  * @new_notes: paths of the two .place files if this run creates them, or empty
  * @enabled: its unit is enabled

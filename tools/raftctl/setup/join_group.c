@@ -12,7 +12,10 @@
 
 #define PROBES			3
 #define RETRY_US		200000
-/* A machine that has just died still counts as alive for an election timeout. */
+/*
+ * For how many election timeouts to retry a removal that the leader refuses because the node is
+ * alive. A node that has just died still counts as alive for one election timeout.
+ */
 #define ALIVE_TIMEOUTS		3
 
 const struct raft_ioc_member *join_member(const struct join_group *g, uint32_t id)
@@ -83,7 +86,7 @@ static void host_query(struct join *j, struct join_reply *reply)
 	} while (!reply->group.sender && i < j->host.n);
 }
 
-/* Query the host, and then its leader, whose member list is the newest. */
+/* Query the HOST of the command line, and then the leader, which has the newest member list. */
 static void leader_query(struct join *j, struct join_reply *reply)
 {
 	const struct raft_ioc_member *leader;
@@ -165,7 +168,10 @@ bool join_probe(struct join *j)
 	return !reply.error && reply.group.n;
 }
 
-/* Like join_discover(), but for a member: a refusal to add nodes only leaves @j->group empty. */
+/*
+ * Like join_discover(), but for a node that is already a member. If the group refuses new nodes,
+ * that is not an error here, and only leaves @j->group empty.
+ */
 int join_contact(struct join *j, bool needs_leader)
 {
 	struct join_reply reply;
@@ -188,7 +194,10 @@ static int leader_find(struct join *j, struct join_reply *reply)
 	return CTL_FAILED;
 }
 
-/* Set @j->group and @j->via. */
+/*
+ * Find the leader. Store its description of the group in @j->group, and the address for further
+ * requests in @j->via.
+ */
 int join_discover(struct join *j)
 {
 	struct join_reply reply;
@@ -219,7 +228,10 @@ int join_replaced_check(const struct join *j)
 			 j->conf.name, id, j->args.host);
 		return CTL_FAILED;
 	}
-	/* The role is not inherited, because a repeated command could no longer look it up. */
+	/*
+	 * Require the role on the command line instead of copying it from the dead node. Once that
+	 * node is removed, a rerun of the command could not look up its role.
+	 */
 	if (role && !j->args.role) {
 		ctl_warn("%s: node %u is a %s: add --%s", j->conf.name, id, join_role_name(role),
 			 join_role_name(role));
@@ -267,7 +279,10 @@ int join_remove(struct join *j, uint32_t id)
 	return CTL_TIMEOUT;
 }
 
-/* Remove the node of --replace, but only if the leader's answers reach the new node's address. */
+/*
+ * Remove the node named by --replace. Send the requests from the new node's address @self, so that
+ * nothing is removed unless the leader can reach that address.
+ */
 int join_replace(struct join *j, const struct raft_ioc_member *self)
 {
 	int code;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * join_machine.c - classifies the machine, and joins one whose file has Node and Listen.
+ * join_machine.c - classifies the machine, and joins it if it is already configured as a node.
  *
- * The file is hand-written, or from an earlier join or create.  The machine may be a healthy
- * member, a copy of one, or a leftover of a group that has been replaced.  So a stopped node that
- * has data is compared with the member list before it starts, and is stopped again after a failure.
- * Its data is never deleted.
+ * Such a machine has a configuration file with Node and Listen, written by hand or by an earlier
+ * join or create. The machine may be a healthy member, a clone of a member, or a leftover of a
+ * group that has been replaced. So a stopped node that has data is compared with the member list
+ * before it starts, and is stopped again after a failure. Its data is never deleted.
  */
 #include "join.h"
 
@@ -15,7 +15,8 @@
 enum join_state {
 	NO_NODE,
 	NO_LOG, STOPPED_EMPTY, STOPPED, RUNNING_EMPTY, RUNNING,
-	HAND_STOPPED_EMPTY, HAND_STOPPED, HAND_RUNNING_EMPTY, HAND_RUNNING,	/* hand-written */
+	/* The same states, for a node with a hand-written configuration file. */
+	HAND_STOPPED_EMPTY, HAND_STOPPED, HAND_RUNNING_EMPTY, HAND_RUNNING,
 };
 
 static const struct join_plan plans[] = {
@@ -26,7 +27,7 @@ static const struct join_plan plans[] = {
 	[STOPPED]            = { true,   true,   ASK_FOR_ADDRESS, START_LAST_LOG, UNDO_STOP },
 	[RUNNING_EMPTY]      = { true,   false,  ASK_FOR_ID,      START_NOTHING,  UNDO_NOTHING },
 	[RUNNING]            = { true,   true,   ASK_NOTHING,     START_NOTHING,  UNDO_NOTHING },
-	/* Scripts expect this node to stay up, ready for member add. */
+	/* Scripts expect this node to stay up after a failure, ready for raftctl member add. */
 	[HAND_STOPPED_EMPTY] = { false,  false,  ASK_NOTHING,     START_ANY_LOG,  UNDO_NOTHING },
 	[HAND_STOPPED]       = { false,  true,   ASK_FOR_ADDRESS, START_LAST_LOG, UNDO_STOP },
 	[HAND_RUNNING_EMPTY] = { false,  false,  ASK_NOTHING,     START_NOTHING,  UNDO_NOTHING },
@@ -49,7 +50,10 @@ static enum join_state stopped_state(const struct join *j, const char *log)
 										  STOPPED_EMPTY;
 }
 
-/* A running group of this name may be an old one, which this node is leaving for the new one. */
+/*
+ * Determine the machine's @state. Fail if a node with another group id or node id runs under this
+ * name, as happens when the machine moves from an old group to its replacement.
+ */
 static int classify(const struct join *j, const struct join_node *n, enum join_state *state)
 {
 	const struct raft_conf *conf = &j->conf;
@@ -107,7 +111,10 @@ static int address_check(const struct join *j, const struct join_node *n)
 	return CTL_FAILED;
 }
 
-/* A node that was removed while it was unreachable still believes that it is a member. */
+/*
+ * Fail if the group has removed this node. Check the group's member list, because a node that was
+ * unreachable during its removal still believes that it is a member.
+ */
 static int removal_check(const struct join *j)
 {
 	const char *name = j->conf.name;
@@ -136,7 +143,10 @@ static bool host_is_self(const struct join *j, const struct join_node *n)
 	return false;
 }
 
-/* Get the member list before the start.  The group may need this node to elect a leader. */
+/*
+ * Get the member list before the node starts. If the node has data, do not wait for a leader,
+ * because the group may need this node to elect one.
+ */
 static int group_consult(struct join *j, const struct join_node *n)
 {
 	if (j->plan->consult == ASK_FOR_ID)
@@ -150,7 +160,7 @@ static int group_consult(struct join *j, const struct join_node *n)
 	return (join_probe(j) ? CTL_OK : join_contact(j, false)) ?: address_check(j, n);
 }
 
-/* Does a blank node need another id or address than its file has? */
+/* Does a node with an empty log need another id or address than its configuration file has? */
 static bool is_outdated(const struct join *j, const struct join_node *n)
 {
 	const struct raft_ioc_member *listed = join_member(&j->group, n->self.id);
@@ -225,7 +235,11 @@ static void start_undo(const struct join *j, const struct join_node *n)
 	    ctl_identity_is_empty(log, n->conf.group_id, n->conf.node)) {
 		bool unadmitted = ctl_identity_is_unadmitted(log, n->conf.group_id, n->conf.node);
 
-		/* The real log may be on a disk that is not mounted, and is still current. */
+		/*
+		 * Restore the NAME.place file, which names the node's previous log. That log may
+		 * still exist on an unmounted disk. It remains current, because the group never
+		 * relied on the new log.
+		 */
 		if (join_node_discard(n) && unadmitted && *n->place.log)
 			ctl_place_store(n->conf.name, &n->place);
 	}
@@ -255,7 +269,10 @@ static int node_join(struct join *j, struct join_node *n)
 	if (plan->consult == ASK_FOR_ID && is_outdated(j, n))
 		return start_over(j, n);
 	listed = join_member(&j->group, n->self.id);
-	/* Once started, the node would receive entries, and its new log would have to stay. */
+	/*
+	 * Refuse a change of role before the start. Once started, the node would receive entries,
+	 * and its new log could no longer be deleted.
+	 */
 	if (listed && j->args.role == RAFT_JOIN_WITNESS && join_role_of(listed) != j->args.role)
 		return join_role_refuse(j);
 	if (plan->start == START_ANY_LOG && join_node_size_check(j, n))
@@ -284,7 +301,7 @@ static int node_join(struct join *j, struct join_node *n)
 		ctl_unit_adopt(n->conf.name);
 	if (code || !plan->managed)
 		return code ? join_node_report(j, n, code) : CTL_OK;
-	/* The node may learn of its removal only by catching up. */
+	/* The report can still fail: while catching up, the node may learn that it was removed. */
 	code = join_node_report(j, n, CTL_OK);
 	if (code == CTL_FAILED)
 		start_undo(j, n);

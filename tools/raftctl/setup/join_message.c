@@ -59,7 +59,10 @@ static void request_encode(const struct setup_token *token, const struct raft_ms
 	whole.head_len = whole.total;
 	raft_frag_cut(&frag, &whole, 0, 0, false);
 	key_get(&token->ring, 0, &key);
-	/* All machines send as ANONYMOUS, so the counter in the nonce is random too. */
+	/*
+	 * All joining machines share the sender id ANONYMOUS, so their nonces could collide. Use a
+	 * random number for the counter part of the nonce too.
+	 */
 	if (key.id)
 		packet->len = raft_seal(packet->buf, &frag, &key, m->seq, random_u64());
 	else
@@ -115,7 +118,10 @@ static bool group_decode(const u8 *command, u32 len, struct join_group *g)
 	return true;
 }
 
-/* Returns false for any other datagram, such as a heartbeat for the machine being replaced. */
+/*
+ * Receive one datagram. Returns false if it is not the reply to @request. It may, for example, be a
+ * heartbeat for the dead node that had this address.
+ */
 static bool reply_receive(int fd, const struct setup_token *token, const struct raft_msg *request,
 			  struct join_reply *reply)
 {
@@ -197,7 +203,10 @@ static void exchange(const struct join *j, const struct raft_ioc_member *to, str
 	close(fd);
 }
 
-/* Ask for a description of the group.  This JOIN has no ticket, so no version acts on it. */
+/*
+ * Ask for a description of the group. A member acts on a JOIN only if it echoes a ticket from an
+ * earlier reply. This JOIN has none, so it is harmless even to older modules.
+ */
 void join_send_query(const struct join *j, const struct raft_ioc_member *to,
 		     struct join_reply *reply)
 {

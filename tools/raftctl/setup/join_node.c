@@ -4,7 +4,7 @@
  *
  * Nothing is written until the group has answered.  The configuration and the unit are in place
  * before the node asks to be added, because the kernel completes the join even if raftctl is
- * killed.  A definite failure undoes everything.  After any other end, the command can be repeated.
+ * killed.  A definite failure undoes everything.  Otherwise, the command can be repeated.
  */
 #include "join.h"
 
@@ -14,10 +14,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Each id conflict means that another machine has joined. */
+/* Limit on retries when another machine joins at the same time and takes the chosen node id. */
 #define ATTEMPTS_MAX	(2 * RAFT_NODES_MAX)
 
-/* A host name may lead to another network than the group uses, so route to the member's address. */
+/*
+ * Choose this node's address. By default, take the source address of the route to a member's listed
+ * address. The HOST of the command line may be on another network than the group uses.
+ */
 int join_address_choose(const struct join *j, struct raft_ioc_member *self)
 {
 	const struct raft_ioc_member *peer = join_member(&j->group, j->group.sender) ?: &j->via;
@@ -89,7 +92,10 @@ static int id_choose(struct join *j, struct raft_ioc_member *self)
 	return CTL_FAILED;
 }
 
-/* A smaller log than the leader's might not hold its entries.  A witness stores no commands. */
+/*
+ * Choose the new node's log size, or return 0 for the default. A log smaller than the leader's
+ * might not hold all entries. A witness stores no commands, so it needs at most the default.
+ */
 static uint64_t log_size_choose(const struct join *j)
 {
 	uint64_t size = j->group.log.size & ~4095ull;
@@ -188,7 +194,7 @@ static void node_undo(const struct join *j, const struct join_node *n)
 	if (!join_node_discard(n))
 		return;
 	join_node_enable_undo(n);
-	/* Restore the .place file of raftctl leave, which the start has overwritten. */
+	/* Restore the record of an earlier raftctl leave in NAME.place. The start overwrote it. */
 	if (n->place.left)
 		ctl_place_store(n->conf.name, &n->place);
 	if (j->text && !strcmp(j->path, n->path))
@@ -233,9 +239,9 @@ int join_node_report(const struct join *j, const struct join_node *n, int code)
 }
 
 /*
- * Carry out --replace.  The removal comes before the addition: it frees the address, and the quorum
- * never grows while a voter is dead.  It cannot be undone, so the new node first proves that it can
- * start.
+ * Carry out --replace. Remove the dead node before adding the new one: this frees its address, and
+ * keeps the quorum from growing while a voter is dead. The removal cannot be undone, so first start
+ * the new node once as a test.
  */
 static int node_make_way(struct join *j, const struct join_node *n, const struct ctl_up_options *up)
 {
@@ -246,7 +252,10 @@ static int node_make_way(struct join *j, const struct join_node *n, const struct
 	code = ctl_up_conf(&n->conf, up);
 	if (code)
 		return code;
-	/* With the dead node's id, it may already have received that node's entries. */
+	/*
+	 * If the new node reuses the dead node's id, the leader may have sent it entries during the
+	 * test start. Delete its log in that case.
+	 */
 	if (n->self.id == j->args.replace)
 		join_node_discard(n);
 	else
@@ -309,7 +318,8 @@ static int node_add(struct join *j, struct join_node *n, const char *text)
 }
 
 /*
- * Group names are local to each node, so the named host may use ours even if the leader does not.
+ * Does the HOST of the command line use the same group name as the user? Group names are local to
+ * each node, so that host and the leader may use different names.
  */
 static bool host_has_name(const struct join *j)
 {
@@ -320,7 +330,10 @@ static bool host_has_name(const struct join *j)
 	return !strcmp(reply.group.name, j->conf.name);
 }
 
-/* Without a configuration, only the name can show that the token is another group's. */
+/*
+ * Fail if the group calls itself by another name than the user gave. Without a configuration file,
+ * this is the only sign that the user has supplied the wrong group's token.
+ */
 static int name_check(const struct join *j, const struct raft_conf *planned)
 {
 	const char *name = j->conf.name;

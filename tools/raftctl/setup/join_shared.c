@@ -33,14 +33,20 @@ static bool node_find(const struct join *j, struct raft_ioc_member *self, char l
 		return snap.st.group_id == conf->group_id && log_path(j, self->id, log) &&
 		       ctl_place_is_in_use(&snap.st, log);
 	}
-	/* The log's path may contain the node id. A killed join leaves no .place file with it. */
+	/*
+	 * The log's path may contain the node id, so take the id from the NAME.place file. A join
+	 * that was killed has not written that file; then use the configured id.
+	 */
 	if (!log_path(j, ctl_place_read_own(conf, &place) ? place.node : conf->node, log))
 		return false;
 	self->id = ctl_identity_node(log);
 	return self->id && ctl_identity_at(log, conf->group_id, self->id);
 }
 
-/* A file that lists the node stays as it is: the log may not have the member list yet. */
+/*
+ * Join a node that the shared file lists as a [Peer]. Do not rewrite the file: the node needs the
+ * [Peer] sections until its log has a member list.
+ */
 static int listed_join(struct join *j, const struct raft_conf_peer *peer, const char *log)
 {
 	join_probe(j);
@@ -93,7 +99,10 @@ static int unlisted_join(struct join *j, const struct raft_ioc_member *self)
 			j->listen = *self;
 		code = join_existing_node(j);
 		j->text = shared;
-		/* A node that may still become a member must be able to restart. */
+		/*
+		 * Restore the shared file after a failure. But if the join may still complete, keep
+		 * the node's own file, which the node needs to restart.
+		 */
 		if (code && code != CTL_UNKNOWN &&
 		    (code != CTL_TIMEOUT || !ctl_group_runs(conf.name)))
 			setup_file_write(j->path, shared, 0644);

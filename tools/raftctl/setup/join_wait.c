@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-/* The reason for the wait is reported after this time, which then doubles. */
+/* Time until the reason for the wait is first reported. The interval doubles with each report. */
 #define REPORT_MS	5000
 #define REPORT_MS_MAX	40000
 #define REFRESH_US	100000
@@ -73,7 +73,10 @@ static void delay_explain(int fd, const struct join *j, const struct raft_ioc_jo
 		 raft_keys_words(st.keys, st.n_keys, ", ", words));
 }
 
-/* If this node is blank, EEXIST means that its id is taken, not that it has another role. */
+/*
+ * Does the node have neither entries nor a snapshot? For such a node, EEXIST from the join means
+ * that another machine has its id. Otherwise it means that the node has another role.
+ */
 static bool is_blank(int fd)
 {
 	struct raft_ioc_status st;
@@ -81,7 +84,10 @@ static bool is_blank(int fd)
 	return !raft_ioc_status(fd, &st, NULL) && !st.last && !st.snapshot;
 }
 
-/* With a hand-written file, the timeout does not include the start of the node. */
+/*
+ * Return the milliseconds that remain of --timeout. With a hand-written configuration file, the
+ * time spent starting the node is not deducted.
+ */
 static uint32_t time_left(const struct join *j)
 {
 	uint64_t spent = j->plan->managed ? (raft_clock_ns() - j->started_ns) / RAFT_NS_PER_MS : 0;
@@ -91,7 +97,10 @@ static uint32_t time_left(const struct join *j)
 	return spent < j->args.timeout_ms ? j->args.timeout_ms - spent : 1;
 }
 
-/* Is another node catching up? That may take long, whereas any other slow change is stuck. */
+/*
+ * Is the leader busy because another new node is catching up? That is worth waiting for. Any other
+ * membership change that takes this long is stuck.
+ */
 static bool is_other_joining(const struct join *j)
 {
 	struct join_reply reply;
@@ -152,7 +161,7 @@ static void failure_explain(int fd, const struct join *j)
 			 name, own, st.listen.port);
 }
 
-/* The member that was asked is silent, so see whether the host knows another leader. */
+/* The member at @j->via is silent. Ask the HOST of the command line for the current leader. */
 static void leader_follow(struct join *j)
 {
 	const struct raft_ioc_member via = j->via;
@@ -244,7 +253,10 @@ static int membership_await(int fd, struct join *j, bool may_change_id)
 	j->id_taken = may_change_id && ret == -EEXIST && is_blank(fd);
 	if (j->id_taken)
 		return CTL_FAILED;
-	/* The member has failed or left, but it had already forwarded the request. */
+	/*
+	 * The member that we asked has failed or left the group. It had already forwarded our
+	 * request, so the join may still complete.
+	 */
 	if (begun && (ret == -EIO || ret == -ENOTCONN))
 		result.outcome = RAFT_OUTCOME_UNKNOWN;
 	return verdict_explain(fd, j, result.outcome, ret);
@@ -262,7 +274,10 @@ bool join_hears_leader(const char *name)
 	return leader && ctl_heard(&snap, leader);
 }
 
-/* Wait for the leader. join_wait() checks only the local log, so it passes a partitioned member. */
+/*
+ * Wait until this node hears from a leader. join_wait() checks only that the local log lists the
+ * node as a member, so it succeeds even if the node is partitioned from the group.
+ */
 int join_wait_leader(const struct join *j)
 {
 	uint64_t since = raft_clock_ns();

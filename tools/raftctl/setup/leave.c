@@ -4,7 +4,7 @@
  *
  * Safety depends on the order of the steps:
  *
- * 1. Stop the services.  After the removal, the next leader would start its own beside them.
+ * 1. Stop the services.  After the removal, the next leader would start a second instance.
  * 2. Remove the node.  Until that commits, the group may need the node for its quorum.
  * 3. Record that the node has left, because a stopped node may be unable to prove its removal.
  * 4. Stop the node, disable its units, and move its files.
@@ -62,7 +62,10 @@ static int node_attach(struct leave *l)
 	return CTL_FAILED;
 }
 
-/* The kernel may release a log a moment after the stop. */
+/*
+ * Fail if the log is still in use. Retry briefly, because the kernel may release the log a moment
+ * after the node has stopped.
+ */
 static int log_idle_check(const struct leave *l)
 {
 	const struct raft_ioc_status st = { .group_id = l->conf.group_id, .node_id = l->conf.node };
@@ -95,7 +98,10 @@ static int node_find(struct leave *l)
 	return code ?: l->fd < 0 ? log_idle_check(l) : CTL_OK;
 }
 
-/* Without a committed removal, the log may have the only copy of some commands. */
+/*
+ * Refuse to stop a node whose log file was deleted, because closing the file destroys it. With
+ * --force, no removal is committed, so that log may have the only copy of some commands.
+ */
 static int deleted_log_check(struct leave *l)
 {
 	int code = l->fd < 0 ? CTL_OK : ctl_snapshot(l->fd, l->name, &l->snap);
@@ -147,7 +153,10 @@ static int node_leave(struct leave *l)
 {
 	int code;
 
-	/* The operator may be logged in through the floating address. */
+	/*
+	 * Survive a lost terminal. The operator may be logged in through a floating IP address,
+	 * which goes away when the services stop.
+	 */
 	signal(SIGHUP, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
 	code = l->force ? node_abandon(l) : node_remove(l);

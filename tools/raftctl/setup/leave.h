@@ -16,7 +16,7 @@
  * @path: the configuration, which an interrupted command may have left under another name
  * @conf: its contents.  The node id is 0 if no node of a shared file is this machine
  * @storage: the log and the snapshots that @conf names
- * @place: the note of this node's last start.  @place.left is set once the node may be discarded
+ * @place: the contents of the NAME.place file.  @place.left is set once the node may be discarded
  * @fd: the device, attached, or -1 if the node is stopped
  * @snap: the latest status of the running node
  * @members: the members, as this node knows them

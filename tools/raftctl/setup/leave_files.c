@@ -59,7 +59,10 @@ int leave_files_note(struct leave *l)
 	return CTL_FAILED;
 }
 
-/* In a shared directory, another user may have taken the folder's name. */
+/*
+ * Create the folder for @aside, and check that we own it. In a shared directory, another user may
+ * have created a file of that name first.
+ */
 static int folder_make(const char *aside)
 {
 	int err = raft_logfile_dir_make(aside);
@@ -125,7 +128,7 @@ static int storage_move(const struct leave *l, const struct raft_conf *conf, con
 		if (data_move(l, snapshot))
 			return CTL_FAILED;
 	}
-	/* Device names can change, so only the contents show that erasing is safe. */
+	/* Advise erasing the device only if it has this node's log: device names can change. */
 	if (is_device && ctl_identity_at(log, conf->group_id, conf->node))
 		printf("The log stays on its device. To erase it: " DEVICE_ERASE "\n", log);
 	else if (is_device)
@@ -134,7 +137,10 @@ static int storage_move(const struct leave *l, const struct raft_conf *conf, con
 	return data_move(l, log);
 }
 
-/* After up --log or a change of Log, the last log in use is not the configured one. Move it too. */
+/*
+ * Also move the log with which the node last ran. It differs from the configured log after raftctl
+ * up --log, or after a change of the Log setting.
+ */
 static int noted_log_move(const struct leave *l)
 {
 	if (ctl_is_same_file(l->place.log, l->storage.path[0]) ||
@@ -159,7 +165,10 @@ static int draft_move(const struct leave *l, const char *suffix)
 	return file_move(l, path);
 }
 
-/* Keep the note of the last start with the log, so that moving all files back revives the node. */
+/*
+ * Save a copy of the NAME.place file with the moved files, without the mark that the node has left.
+ * The operator can then revive the node by moving all files back.
+ */
 static void note_copy(const struct leave *l, const char *path)
 {
 	char text[CTL_PLACE_TEXT], aside[ASIDE_MAX];
@@ -192,7 +201,10 @@ int leave_files_move(const struct leave *l)
 	char marker[PATH_MAX], conf[PATH_MAX];
 
 	setup_path(l->name, ".leaving", marker);
-	/* Both exist if the configuration was deployed again after an interruption. */
+	/*
+	 * Rename the configuration to NAME.leaving. First move away an older NAME.leaving, which
+	 * exists if NAME.conf was deployed again after an interrupted leave.
+	 */
 	if (strcmp(l->path, marker) && (file_move(l, marker) || setup_move(l->path, marker)))
 		return CTL_FAILED;
 	if (ctl_group_runs(l->name)) {

@@ -17,7 +17,10 @@
 #define PATIENCE_MS_MAX		60000
 #define FORCE_ADVICE		"To discard the node without the group's consent, add --force"
 
-/* Long enough for an election, or for the hand-over that stopping a service causes. */
+/*
+ * Return a deadline that allows for an election, or for the leadership transfer that follows when a
+ * service of raftctl lead stops.
+ */
 static uint64_t deadline(const struct leave *l)
 {
 	u64 ms = max_t(u64, PATIENCE_TIMEOUTS * (u64)l->snap.st.election_timeout_ms,
@@ -44,7 +47,10 @@ static int running_look(struct leave *l)
 		l->members[i] = ctl_peer_address(&l->snap.peers[i]);
 		l->members[i].flags = l->snap.peers[i].flags;
 	}
-	/* A node that is recovering a lost log passes through old configurations. */
+	/*
+	 * Do not trust RAFT_STATUS_REMOVED while the node refills a lost log (@reach is set). The
+	 * node then replays old configurations, which may not list it.
+	 */
 	l->removed = st->state & RAFT_STATUS_REMOVED && !st->reach &&
 		     st->commit >= st->config_index;
 	return CTL_OK;
@@ -100,8 +106,11 @@ static bool leader_query(const struct leave *l, struct join *j, struct join_repl
 }
 
 /*
- * A node that was stopped, cut off or far behind never receives its removal.  The leader's list may
- * be uncommitted too, but it refuses a second removal with ENOENT only if no change is pending.
+ * Ask the leader whether this node's removal has committed. A node that was stopped, partitioned or
+ * far behind never receives that entry.
+ *
+ * Absence from the leader's member list is no proof, because the list may be uncommitted. So
+ * request the removal again: the leader answers ENOENT only if no change is pending.
  */
 static bool leader_confirms(struct leave *l)
 {
@@ -122,7 +131,7 @@ static bool can_ask(const struct raft_ioc_status *st)
 	return st->state & RAFT_STATUS_MEMBER && st->leader && !st->failed;
 }
 
-/* Wait until the removal is proven, or the node can ask for it. */
+/* Wait until the node's removal is known to be committed, or the node has a leader to ask. */
 static int group_await(struct leave *l, uint64_t end)
 {
 	int code;
@@ -155,7 +164,7 @@ static int cannot_ask_explain(const struct leave *l)
 	return CTL_FAILED;
 }
 
-/* Refuse early, so that no service stops in vain. */
+/* Check that the node can leave before its services stop, so that a refusal causes no outage. */
 int leave_group_check(struct leave *l)
 {
 	int code = CTL_OK;
@@ -193,8 +202,8 @@ static bool may_still_commit(const struct leave *l, uint32_t outcome, int error)
 	if (outcome == RAFT_OUTCOME_UNKNOWN || st->state & RAFT_STATUS_REMOVED)
 		return true;
 	/*
-	 * An earlier request is pending here. Unless it is visibly another change, it may be a
-	 * removal.
+	 * EBUSY without an outcome means that an earlier request is pending on this node. That
+	 * request may be our removal, unless the status shows another membership change.
 	 */
 	return error == -EBUSY && !outcome && !st->catching_up && st->config_index <= st->commit &&
 	       count_with_self(l, RAFT_MEMBER_PROMOTE) == l->n_members;

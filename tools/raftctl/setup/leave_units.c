@@ -87,7 +87,10 @@ int leave_services_stop(struct leave *l)
 	       service_stop(l, ETCD);
 }
 
-/* Do not wait for the start: a keeper is not ready until a stuck service has ended. */
+/*
+ * Restart the units that raftctl leave has stopped. Do not wait for them, because raftctl lead does
+ * not report readiness while its previous service is stuck.
+ */
 void leave_services_restart(struct leave *l)
 {
 	char unit[NAME_MAX], marker[PATH_MAX];

@@ -95,7 +95,10 @@ static bool consent_ask(const char *name)
 	return false;
 }
 
-/* A node that still sends to this one may have a quorum, or a longer log. */
+/*
+ * Fail if the old group is still alive. A node that still sends to this machine may have a quorum,
+ * or a longer log.
+ */
 static int alone_check(const struct recovery *r)
 {
 	return setup_vacancy_check(&r->conf, r->listens ? r->self.port : 0,
@@ -141,7 +144,10 @@ static int path_set(char value[PATH_MAX], const char *path, const char *suffix)
 	return CTL_OK;
 }
 
-/* The snapshots of a copy are beside it, under the name in Snapshots or under the default name. */
+/*
+ * Find the snapshots for --log, which may name a copy of the log. Look in the copy's folder, first
+ * for the file name in the Snapshots setting, and then for the default name.
+ */
 static int copy_find(struct recovery *r)
 {
 	char path[2 * PATH_MAX], own[PATH_MAX], *name = strrchr(r->conf.snapshots, '/');
@@ -190,7 +196,10 @@ static int node_find(struct recovery *r)
 
 /* --- Printing a configuration --------------------------------------------- */
 
-/* Without the configuration nobody can start the new group, so it must be durable like the log. */
+/*
+ * Print the new configuration, and sync stdout. The group cannot start without this text, so it
+ * must be as durable as the log.
+ */
 static int conf_print(const struct create_files *files)
 {
 	const struct raft_conf *conf = files->conf;
@@ -307,10 +316,16 @@ static int recover_create(struct recovery *r, const char *file)
 
 	if (code)
 		return code;
-	/* Until the new group runs, the old nodes may return between two attempts. */
+	/*
+	 * Listen for old members even when resuming an interrupted recovery, because they may have
+	 * returned since. Skip this if the new group already runs.
+	 */
 	r->listens = t.in_place && !r->opt.force && !(t.resumed && ctl_group_runs(r->conf.name));
 	r->asks = r->listens;
-	/* A node that an interrupted attempt has started is left to create_group(). */
+	/*
+	 * source_check() refuses a running node. Skip it after an interrupted attempt, which may
+	 * have started the new node. create_group() handles that case.
+	 */
 	if (t.in_place ? !t.resumed : access(t.draft, F_OK))
 		code = source_check(r);
 	code = code ?: retire_plan(&t, &r->old) ?: consent_get(r);

@@ -3,7 +3,8 @@
  * renumber.c - raftctl renumber: tell this node the new addresses of members, without a quorum.
  *
  * After all checks, the command replaces the configuration file, starts the node if necessary, and
- * sets the overrides.  A failure undoes these steps.  After a kill, a repetition completes them.
+ * tells the kernel to override the addresses in the log. A failure undoes these steps. If the
+ * command is killed, running it again completes them.
  */
 #include "renumber.h"
 
@@ -240,7 +241,7 @@ static int renumber(struct renumber *r)
 	int code;
 
 	r->running = ctl_group_runs(r->conf.name);
-	/* As at boot, refuse a log that is older than the last one that ran. */
+	/* As at boot, refuse a log that is older than the log with which the node last ran. */
 	r->up.boot = ctl_place_is_own_conf(r->conf.name, r->path);
 	r->up.no_create = true;
 	code = r->running ? running_look(r) : stopped_look(r);

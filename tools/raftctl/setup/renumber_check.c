@@ -49,7 +49,10 @@ static int move_check(const struct renumber *r, struct move *m)
 	const struct raft_ioc_peer *p = ctl_peer(&r->snap, m->to.id);
 	struct raft_ioc_member old = p ? ctl_peer_address(p) : r->snap.st.listen;
 
-	/* A node with a new log knows no members, and answers the leader at any address. */
+	/*
+	 * Reject an unknown id, unless this node has a new log and so knows no members. Such a node
+	 * answers the leader whatever the leader's address is.
+	 */
 	if (!p && r->snap.st.n_peers && m->to.id != r->conf.node) {
 		ctl_warn("%s: this node knows no member %u: correct the id, or leave it out here",
 			 r->conf.name, m->to.id);
@@ -104,8 +107,9 @@ static bool answers(const struct join *j, const struct raft_ioc_member *at, int 
 }
 
 /*
- * Does one node answer at both addresses?  A copy of a running virtual machine even has the same
- * incarnation, but it counts its answers separately.
+ * Does the same node answer at both addresses, and not a clone? A clone of a running virtual
+ * machine even has the same incarnation. So query the addresses in turn, and require the sequence
+ * numbers of the replies to increase, as they do if they come from one counter.
  */
 static bool is_one_node(const struct join *j, const struct raft_ioc_member *old,
 			const struct raft_ioc_member *new, const struct join_reply *first)
@@ -149,7 +153,7 @@ static int move_probe(const struct renumber *r, const struct join *j, struct mov
 	return CTL_OK;
 }
 
-/* Complete the moves, and check them against the members, this machine and the network. */
+/* Resolve the new addresses, and check them against the members, this machine and the network. */
 int renumber_check(struct renumber *r)
 {
 	struct join j = { .listen.port = r->snap.st.listen.port };

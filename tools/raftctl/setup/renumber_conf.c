@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A file without Node identifies this machine by its address, which must be the new one. */
+/*
+ * If the file has no Node setting, derive the node id from the [Peer] that has an address of this
+ * machine. Apply the new addresses first, because the machine has already moved.
+ */
 int renumber_conf_node(struct renumber *r)
 {
 	struct raft_conf moved = r->conf;
@@ -69,8 +72,9 @@ static bool is_in_the_way(const struct renumber *r, const struct raft_conf_peer 
 /*
  * Build the new @text, which the caller always frees, and parse it into @conf.
  *
- * Until the log has a configuration, a node trusts the [Peer] sections unchecked.  So a silent
- * node's section keeps its address, unless nodes have taken over each other's addresses.
+ * Until the log has a member list, a node uses the [Peer] addresses without checking them. So
+ * update a [Peer] only if that node has answered at its new address. But if one node takes over
+ * another's old address, update all sections, to avoid a duplicate address.
  */
 int renumber_conf_edit(const struct renumber *r, struct raft_conf *conf, char **text)
 {

@@ -72,7 +72,10 @@ static int log_check(struct resize *r, bool *resized)
 		return setup_error(r->log, errno);
 	r->copy.scan.group_id = r->conf.group_id;
 	r->copy.scan.node_id = r->conf.node;
-	/* The node restarts with its current limits, and the next boot takes those of the file. */
+	/*
+	 * Size the log for the running node's retention limits, with which it will restart. If it
+	 * has none, use the limits in the file, which apply at the next boot.
+	 */
 	raft_conf_from_status(&r->current, &r->snap.st);
 	r->copy.settings = r->snap.st.retain_entries || r->snap.st.retain_bytes ?
 			   &r->current.settings : &r->conf.settings;
@@ -106,7 +109,7 @@ static int allocate(struct resize *r)
 	if (!err && !fstatvfs(r->file.fd, &fs) && fs.f_blocks &&
 	    (u64)fs.f_bfree * fs.f_frsize < r->size)
 		err = -ENOSPC;
-	/* The lock keeps a node from starting with the new log before its name is durable. */
+	/* Lock the new log, so that no node starts with it before the rename is durable. */
 	if (!err && flock(r->file.fd, LOCK_EX | LOCK_NB))
 		err = -errno;
 	err = err ?: raft_logfile_allocate(r->file.fd, r->size);

@@ -16,7 +16,7 @@ struct resize {
 	bool named_log;			/* --log was given */
 	bool ran;			/* the node ran when the command began */
 	bool stopped;			/* this command has stopped the node */
-	struct ctl_snapshot snap;	/* its last status; all zero if it did not run */
+	struct ctl_snapshot snap;	/* the node's last status; all zero if it did not run */
 	struct raft_conf current;	/* the settings in that status */
 	struct log_copy copy;
 	struct replacement file;	/* the new log */
@@ -29,7 +29,7 @@ int resize_node_check(struct resize *r);
 int resize_node_stop(struct resize *r);
 /* Start the node if this resize or an interrupted one has stopped it. */
 int resize_node_start(struct resize *r);
-/* Wait for the restarted node, so that a script can go on to the next machine. */
+/* Wait until the restarted node has a leader, so that a script can go on to the next machine. */
 void resize_node_wait(const struct resize *r);
 
 #endif /* _RAFTCTL_RESIZE_H */

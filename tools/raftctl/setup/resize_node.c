@@ -2,9 +2,10 @@
 /*
  * resize_node.c - stops a node for a resize, and starts it again.
  *
- * A node that the operator has stopped must stay stopped.  So a marker beside the log says that a
- * resize has stopped the node, in case that resize is killed.  The marker lists the programs that
- * had the group open.  Any start removes it.
+ * After a resize was killed, a rerun must restart the node. But a node that the operator has
+ * stopped must stay stopped. To tell the two apart, a resize writes a marker file beside the log
+ * before it stops the node. The marker lists the programs that had the group open. Any start of the
+ * node removes the marker.
  */
 #include "resize.h"
 

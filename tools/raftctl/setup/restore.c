@@ -81,7 +81,7 @@ static int restore(const char *path, struct create_options opt)
 	backup_describe(stdout, &b.reader.info);
 	puts(".");
 	code = restore_group(&b.source, opt);
-	/* Users of etcd expect to restore the backup on every member. */
+	/* Warn, because with etcd it is usual to restore the backup on every member. */
 	if (!code)
 		ctl_warn("warning: other machines must join; a restore there would start a separate group");
 	return code;

@@ -38,7 +38,7 @@ struct restore_source {
  * @scan: the result of the first pass over @log
  * @snapshot: the snapshot that precedes the log, or -1
  * @head: its header
- * @image: its image
+ * @image: the snapshot's Raft metadata: members, sessions and dedup records
  * @replaced: the snapshot has replaced the log, and a crash came before the log was emptied
  * @last_term: term of the last entry
  * @last_in_session: index of the last command that has a session
@@ -84,8 +84,9 @@ int retire_end(const struct retirement *t, int code);
 int restore_command(void *restore, const struct backup_command *c, const void *data);
 int restore_state(void *restore, const void *data, size_t len);
 /*
- * Read @source into @log, which was just begun, and its snapshot, if any, into the empty file
- * @snapshot.  The log becomes valid last.
+ * Copy the entries of @source into @log, which comes straight from log_writer_begin(). Copy the
+ * source's snapshot, if any, into the empty file @snapshot. The log becomes valid only after
+ * everything else is written.
  */
 int restore_log(struct restore_source *source, struct log_writer *log, int snapshot);
 

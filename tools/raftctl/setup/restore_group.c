@@ -44,8 +44,9 @@ u64 restore_size_needed(const struct restore_source *source)
 }
 
 /*
- * With retention, omit the sessions. A member with an older module would retain the entries that
- * close the sessions, and drop the commands instead.
+ * Omit the client sessions if the group has a retention limit. A restore appends entries that close
+ * the sessions. An older module would count those entries toward the limit, and drop the restored
+ * commands instead.
  */
 void restore_sessions_choose(struct restore_source *source)
 {
@@ -77,7 +78,10 @@ int restore_files(struct restore_source *source, const struct create_files *file
 		ctl_warn("%s: holds something already; nothing was written to it", files->log);
 		return CTL_FAILED;
 	}
-	/* Without retention, the copy itself shows whether the entries fit. */
+	/*
+	 * With retention, check the log size in advance. Without it, copying the entries simply
+	 * fails if they do not fit.
+	 */
 	if (log_retains(&source->settings) && is_too_small(source, files->log, log->size))
 		err = -ECANCELED;
 	if (source->info.date_ms / 1000 > (u64)time(NULL) + CLOCK_SKEW_S)
@@ -122,7 +126,10 @@ static int fill_storage(const struct create_files *files, void *source)
 int restore_group(struct restore_source *source, struct create_options opt)
 {
 	const struct backup_info *info = &source->info;
-	/* Joining nodes inherit the size, and their smaller writes need more padding. */
+	/*
+	 * Allow twice the space. Joining nodes inherit this log size, and need more padding because
+	 * they write the same entries in smaller batches.
+	 */
 	u64 ample = log_writer_size(2 * entries_of(info), 2 * info->command_bytes);
 	char origin[80];
 

@@ -29,7 +29,7 @@ static int append_noops(struct log_writer *log, u64 last, u64 term)
 	int err = 0;
 
 	for (rec.index = log->st.durable + 1; !err && rec.index <= last; rec.index++) {
-		/* The date in entry 1 names the history. */
+		/* Entry 1 carries a date that identifies the group's history. */
 		rec.serial = rec.index == 1 ? log->st.history : 0;
 		err = log_writer_append(log, &rec, "");
 	}
@@ -37,9 +37,10 @@ static int append_noops(struct log_writer *log, u64 last, u64 term)
 }
 
 /*
- * Give each command serial 1, with its index as the incarnation. The original serials had gaps
- * where a proposal opened a session or was a retry, and the kernel drops commands after a gap. It
- * always accepts serial 1 of a higher incarnation.
+ * Append a command to the new log. The kernel drops a command that follows a gap in its proposer's
+ * serial numbers. The original serials have gaps where a proposal opened a session or was a retry.
+ * So give each command serial 1, and use its index as the incarnation: the kernel always accepts
+ * serial 1 of a higher incarnation.
  */
 int restore_command(void *restore, const struct backup_command *c, const void *data)
 {
@@ -77,7 +78,7 @@ static int append_image(struct restore *r)
 		.index = info->snapshot_index,
 		.term = info->snapshot_term,
 		.conf = r->log->members,
-		/* raft_image_mark_dropped() stores its mark in an origin, so add one. */
+		/* Add one dedup record, because raft_image_mark_dropped() stores its mark there. */
 		.tables.origins = { { r->log->sb.node_id, 1, 1, info->snapshot_index } },
 	};
 	u8 buf[RAFT_SNAPSHOT_META];
@@ -118,8 +119,9 @@ static int read_with_snapshot(struct restore *r)
 }
 
 /*
- * Fencing tokens and raft-etcd's revisions continue from the date that names the history. So it
- * must be later than the dates of the old data, even if this machine's clock is behind.
+ * Return the date that identifies the new group's history. Fencing tokens and raft-etcd's revisions
+ * derive from this date and must not go back. So the date must be later than those in the old data,
+ * even if this machine's clock is behind.
  */
 static u64 history_name(const struct backup_info *info, u64 date_ms)
 {
@@ -137,7 +139,7 @@ static u64 history_name(const struct backup_info *info, u64 date_ms)
  */
 static void set_hard_state(struct log_writer *log, const struct backup_info *info)
 {
-	/* The kernel also ignores a clock that is far in the future. */
+	/* Ignore a clock that is far in the future, as the kernel does. */
 	u64 date_ms = log->sb.created > RAFT_MAX_DATE ? 0 : log->sb.created / RAFT_NS_PER_MS;
 
 	log->st.term = max_t(u64, info->term, date_ms) + RAFTKO_RESTORE_TERMS;
@@ -157,7 +159,10 @@ int restore_log(struct restore_source *source, struct log_writer *log, int snaps
 		return -EOVERFLOW;
 	set_hard_state(log, info);
 	err = info->snapshot_index ? read_with_snapshot(&r) : source->read(source, &r);
-	/* Reserve the old node ids: join assigns only ids above a configuration's subject. */
+	/*
+	 * Keep the old node ids from being reused. raftctl join assigns only ids above the @subject
+	 * field of the configuration entry.
+	 */
 	if (source->highest_id > log->sb.node_id)
 		log->members.subject = source->highest_id;
 	return err ?: append_noops(log, info->last, info->term) ?:

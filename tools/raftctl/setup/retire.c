@@ -2,10 +2,12 @@
 /*
  * retire.c - moves a stopped node's files aside, so that a recovered group can have their paths.
  *
- * The configuration goes first, to NAME.recovering.  So the old node never starts without its log,
- * and the next attempt finds the files of an interrupted one.  In the end, each file has the old
- * group's id as a suffix.  A failure moves them all back.  So does the next attempt, before
- * anything else, unless the new group has run: its clients may have written to it.
+ * The configuration is renamed first, to NAME.recovering. So the old node never starts without its
+ * log, and a rerun can find the files after an interruption. In the end, each old file has the old
+ * group's id as a suffix.
+ *
+ * A failure moves all files back. A rerun also begins by moving them back, unless the new group has
+ * already run, because clients may have written to that group.
  */
 #include "restore.h"
 
@@ -57,7 +59,7 @@ static bool runs_alone(const char *name)
 	return ctl_group_runs(name) && !ctl_look(name, &snap) && snap.st.n_peers == 1;
 }
 
-/* Undo or finish the attempt that has left the marker, or decide to resume it. */
+/* An interrupted recovery has left NAME.recovering. Undo it, finish it, or decide to resume it. */
 static int attempt_examine(struct retirement *t, const char *name)
 {
 	if (!exists(t->conf)) {
@@ -66,7 +68,10 @@ static int attempt_examine(struct retirement *t, const char *name)
 			ctl_warn("%s: putting back the files of an interrupted attempt", name);
 		return t->resumed ? CTL_OK : move_back(t);
 	}
-	/* Resume to print the token again. If the group has grown or stopped, recover it anew. */
+	/*
+	 * The new group exists. Resume only to print its join token again. If that group has since
+	 * gained members or stopped, treat this command as a new recovery.
+	 */
 	t->resumed = exists(t->draft) && runs_alone(name);
 	return t->resumed ? CTL_OK : setup_move(t->marker, t->conf_aside);
 }
@@ -129,7 +134,7 @@ int retire_begin(const struct retirement *t)
 
 	if (!t->in_place || t->resumed)
 		return CTL_OK;
-	/* An interrupted create may have left the old group's draft. */
+	/* Remove any NAME.creating file left by an interrupted create of the old group. */
 	unlink(t->draft);
 	code = setup_move(t->conf, t->marker);
 	for (int i = 0; !code && i < 3; i++)
@@ -138,7 +143,10 @@ int retire_begin(const struct retirement *t)
 	return code;
 }
 
-/* @code tells whether the new group was created, and is returned. */
+/*
+ * Finish moving the old files, or move them back if creating the new group has failed. @code is the
+ * exit code of that creation, and is returned.
+ */
 int retire_end(const struct retirement *t, int code)
 {
 	if (!t->in_place || !exists(t->marker))

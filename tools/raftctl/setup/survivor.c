@@ -15,7 +15,10 @@
 
 #include "offline.h"
 
-/* @image is the state as of the current entry. @error is from writing the new files. */
+/*
+ * State of a log replay. @image has the members, sessions and dedup records as of the current
+ * entry. @error is set if writing the new files has failed.
+ */
 struct replay {
 	struct survivor *from;
 	void *restore;
@@ -57,8 +60,9 @@ static int scan_log(struct survivor *s, struct raft_disk_scan *scan, const char 
 }
 
 /*
- * Fail if a rescan ends at another index. A read error in the last write looks like a torn write,
- * and would silently drop entries that the operator was shown.
+ * Scan the log again, and fail if it now ends at another index. A read error in the last batch
+ * looks like a torn write. The scan would then silently drop entries that the operator was told
+ * would be recovered.
  */
 static int scan_again(struct survivor *s, struct raft_disk_scan scan, const char *label)
 {
@@ -89,7 +93,10 @@ static int note_ids(struct replay *r)
 	return 0;
 }
 
-/* Drops duplicates like raft_image_apply(), which would need the whole core. */
+/*
+ * Copy one entry to the new log, unless it is a duplicate proposal. This mirrors
+ * raft_image_apply(), which cannot be called without the whole Raft core.
+ */
 static int replay_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
 	struct backup_command command = {
@@ -177,7 +184,10 @@ static int check_log(struct survivor *s)
 			       raft_disk_reason_name(scan->bad.reason));
 	if (err || !scan->tail.index)
 		return err ?: -ENODATA;
-	/* A start truncates a corrupt log, and then only the hard state records the loss. */
+	/*
+	 * The log may look intact because an earlier start truncated it at a corrupt entry. Only
+	 * the @reach fields of the hard state then show that entries are missing.
+	 */
 	if (st->reach >= RAFT_REACH_NEW)
 		return damaged(s, scan->tail.index + 1, scan->tail.pos,
 			       "what followed the last entry is lost, and nobody knows how much");
@@ -188,7 +198,7 @@ static int check_log(struct survivor *s)
 	return 0;
 }
 
-/* -ENODATA if the file has no snapshot, or none that is newer than the chosen one. */
+/* Verify a snapshot file. Returns -ENODATA if it has no snapshot newer than @s->head. */
 static int check_snapshot(const struct survivor *s, int fd, struct raft_snapshot_head *head)
 {
 	const struct raft_disk_super *log = &s->scan.super;
@@ -215,7 +225,10 @@ static void drop_snapshot(struct survivor *s)
 	s->head = (struct raft_snapshot_head){ };
 }
 
-/* A bad file is only a warning, because the other file or the log may be enough. */
+/*
+ * Use the snapshot at @path if it is the newest so far. Only warn about a bad file, because the
+ * other snapshot file or the log may be enough.
+ */
 static void consider_snapshot(struct survivor *s, const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
@@ -267,7 +280,7 @@ static int choose_snapshot(struct survivor *s, const struct node_storage *files,
 	}
 	if (err || s->replaced || st->base.index)
 		return err ?: read_image(s);
-	/* The log still has all entries. */
+	/* The log still has all entries, so the snapshot is not needed. */
 	drop_snapshot(s);
 	return 0;
 }
@@ -295,7 +308,10 @@ static void describe(struct survivor *s)
 	restore_sessions_choose(&s->source);
 }
 
-/* @foreign_snapshots: the log is a copy, but the snapshots are the original's and may be newer. */
+/*
+ * Open and verify a stopped node's files. @foreign_snapshots means that the log is a copy, while
+ * the snapshots belong to the original log and may be newer than the copy.
+ */
 int survivor_open(struct survivor *s, const struct raft_conf *conf,
 		  const struct node_storage *files, bool foreign_snapshots)
 {

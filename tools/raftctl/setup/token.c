@@ -130,7 +130,10 @@ bool setup_token_is_in(const char *text)
 	return found;
 }
 
-/* Search @len bytes, and wipe them.  Without its NUL bytes, a token in UTF-16 is ASCII. */
+/*
+ * Search @len bytes for a token, and then wipe them. NUL bytes are removed first, which turns a
+ * token in UTF-16 into ASCII.
+ */
 static enum finding bytes_search(char text[TEXT_MAX + 1], size_t len, struct setup_token *token)
 {
 	enum finding found;
@@ -223,7 +226,10 @@ static void echo_restore_and_die(int sig)
 	raise(sig);
 }
 
-/* Also the handler of SIGCONT, because the shell turns the echo on after Ctrl-Z. */
+/*
+ * Turn off the terminal's echo. This also handles SIGCONT, because the shell turns the echo back on
+ * after Ctrl-Z.
+ */
 static void echo_disable(int sig)
 {
 	struct termios hidden = saved_terminal;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * vacancy.c - before a new history begins, check that no running group counts on this machine.
+ * vacancy.c - before creating a group, check that no running group has this machine as a member.
  *
- * A reinstalled member has no file that names its group, but the other members still send to it.
- * Raw sockets see those datagrams even if the module has the port open for another group.
+ * A reinstalled machine has no file that names its old group, but the other members still send to
+ * it. Raw sockets see those datagrams even if the module has the port open for another group.
  */
 #include "join.h"
 
@@ -17,7 +17,10 @@
 
 #include "format/frag.h"
 
-/* With the default timeout, a group without a leader campaigns at least every two seconds. */
+/*
+ * How long to listen for an old group's datagrams. With the default election timeout, even a group
+ * without a leader sends vote requests at least every two seconds.
+ */
 #define LISTEN_MS	2200
 
 struct listener {
@@ -29,7 +32,7 @@ struct listener {
 
 static int raw_open(int family, uint16_t port)
 {
-	/* An IPv4 socket receives the IP header, and an IPv6 socket does not. */
+	/* Match the UDP destination port. Only an IPv4 raw socket has an IP header to skip. */
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LDX | (family == AF_INET ? BPF_B | BPF_MSH : BPF_IMM), 0),
 		BPF_STMT(BPF_LD | BPF_H | BPF_IND, offsetof(struct udphdr, dest)),
@@ -40,7 +43,7 @@ static int raw_open(int family, uint16_t port)
 	struct sock_fprog filter = { ARRAY_SIZE(code), code };
 	int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_UDP);
 
-	/* The filter only keeps other traffic from filling the buffer. */
+	/* Ignore errors: the filter only keeps unrelated traffic from filling the buffer. */
 	if (fd >= 0)
 		setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
 	return fd;
@@ -107,7 +110,10 @@ static int packet_check(struct listener *l, int fd)
 		return CTL_OK;
 	source = setup_address_from((struct sockaddr *)&sa, ntohs(udp.source));
 	len = min_t(ssize_t, len, at + RAFT_DATAGRAM_MAX);
-	/* One packet may carry several groups. Ignore joining machines, which name no receiver. */
+	/*
+	 * One packet may carry messages of several groups. Ignore messages without a receiver id,
+	 * which come from machines that ask to join.
+	 */
 	for (; at < len && !raft_frag_parse(buf + at, len - at, &f); at += f.size)
 		if (f.to && !is_known(l, f.group))
 			return caller_explain(l, &f, &source);
@@ -141,7 +147,10 @@ static int calls_check(const char *name, uint16_t port)
 	return code;
 }
 
-/* Query the old members. They send nothing to a moved or removed node, but still answer it. */
+/*
+ * Fail if one of the old members reports a leader. Listening is not enough: the members send
+ * nothing to a node that has moved or was removed, but they still answer its queries.
+ */
 static int leader_check(const struct raft_conf *conf, const struct raft_membership *old)
 {
 	struct raft_ioc_member members[RAFT_NODES_MAX], *m = members;
@@ -164,7 +173,11 @@ static int leader_check(const struct raft_conf *conf, const struct raft_membersh
 	return CTL_FAILED;
 }
 
-/* Listen on @port, unless it is 0.  Ask the @old members of the group of @conf, unless NULL. */
+/*
+ * Fail if an old group is still running. Unless @port is 0, listen there for Raft datagrams from a
+ * group that counts this machine as a member. Unless @old is NULL, also ask the members in @old
+ * whether they have a leader.
+ */
 int setup_vacancy_check(const struct raft_conf *conf, uint16_t port,
 			const struct raft_membership *old)
 {
