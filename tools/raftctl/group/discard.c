@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * discard.c - finds the files of a node that is to be discarded, and advises raftctl leave.
+ * discard.c - lists the files of a node that is to be discarded, and recommends raftctl leave.
  *
- * A pattern such as NAME.* would also take the saved service, raft-etcd's password, and the files
- * of a group whose name begins with NAME and a dot.
+ * The files are listed one by one. A pattern such as NAME.* would also match the saved service of
+ * raftctl lead, raft-etcd's password, and the files of any group whose name begins with "NAME.".
  */
 #include "group.h"
 
@@ -128,7 +128,7 @@ void ctl_discard_advise(const char *name, const char *file)
 		ctl_warn("%s: then erase its log: " DEVICE_ERASE, name, storage.path[0]);
 }
 
-/* Fail if an interrupted leave or recovery has yet to move files from or to the node's paths. */
+/* Fail if a raftctl leave or recover was interrupted, and has not finished moving the files. */
 int ctl_recovery_check(const char *name)
 {
 	char marker[PATH_MAX];

@@ -28,7 +28,7 @@ extern const struct ctl_command ctl_genkey_command;
 /* place.c */
 
 /**
- * struct ctl_place - the note of a node's last start, stored in NAME.place
+ * struct ctl_place - the record of a node's last start, stored in NAME.place
  * @log: path of its log
  * @group_id: the group, 0 if not known
  * @node: this node, 0 if not known
@@ -36,7 +36,7 @@ extern const struct ctl_command ctl_genkey_command;
  * @commit: the commit index at the stop, 0 if not known
  * @stamp: ctl_place_stamp() of the log at the stop, 0 if the log was moved or deleted
  * @left: time of raftctl leave, in seconds since 1970, or 0
- * @only_in_conf: /var/lib/raft has no copy of this note
+ * @only_in_conf: /var/lib/raft has no copy of this record
  */
 struct ctl_place {
 	char log[PATH_MAX];
@@ -71,9 +71,9 @@ bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 
 enum last_log_use {
 	LAST_LOG_START,		/* a start, as at boot */
-	LAST_LOG_BY_HAND,	/* a plain up, which may create a new log */
-	LAST_LOG_AS_NODE,	/* a plain up with an explicit node id */
-	LAST_LOG_READ,		/* a command with a --log option copies the log */
+	LAST_LOG_BY_HAND,	/* a manual raftctl up, which may create a new log */
+	LAST_LOG_AS_NODE,	/* a manual raftctl up with an explicit node id */
+	LAST_LOG_READ,		/* recover or resize, which copy the log */
 };
 
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use);

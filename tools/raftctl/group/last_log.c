@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * last_log.c - decides whether a log is the one that a stopped node may use.
+ * last_log.c - decides whether a stopped node may use a given log.
  *
  * An outdated log lacks votes and entries. The usual causes are a missing mount, and a copy that
- * was made while the node ran. Every command that opens a log checks this, unless the operator
+ * was made while the node ran. Every command that opens a log checks for this, unless the operator
  * names the log with --log.
  *
- * The "noted log" is the one that NAME.place records for the last start. The two logs are compared
- * directly if possible. The note alone decides only if the noted log cannot be read.
+ * The NAME.place file records which log the node last ran with. That log is called the "noted log"
+ * here. If the noted log is readable, its contents are compared with those of the given log.
+ * Otherwise the decision rests on the incarnation and the commit index in NAME.place.
  */
 #include "group.h"
 
@@ -18,17 +19,20 @@
 enum finding {
 	CURRENT,	/* The log lacks nothing, as far as this machine can tell. */
 	OTHER_NODE,	/* The machine ran with another node id. */
-	MISSING,	/* There is no log, and no noted log either. */
-	BESIDE_EMPTY,	/* There is no log, and the noted log has no readable entries. */
-	LEFT_BEHIND,	/* There is no log, but the noted log has entries. */
-	BEHIND,		/* The log lacks some of the noted log's contents. */
+	MISSING,	/* The log is missing, and so is the last-used log. */
+	BESIDE_EMPTY,	/* The log is missing; the last-used log has no readable entries. */
+	LEFT_BEHIND,	/* The log is missing, but the last-used log has entries. */
+	BEHIND,		/* The log lacks some of the last-used log's contents. */
 	SUPERSEDED,	/* The node last ran with another log, which cannot be read. */
 	EARLY_COPY,	/* The log lacks entries that the node had when it stopped. */
-	DISCARDED,	/* The node has left, and a new log could begin its group anew. */
+	DISCARDED,	/* The node has left, and a new log could start a second group. */
 	LEAVING,	/* The node has left, but its current log is still there. */
 };
 
-/* Without Node, the id is derived from the address, and two machines may have swapped addresses. */
+/*
+ * Did this machine last run with another node id? Without a Node setting, the id is derived from
+ * the machine's address, so it changes if two machines swap addresses.
+ */
 static bool ran_as_other_node(const struct ctl_place *place, const struct raft_conf *conf,
 			      const char *log)
 {
@@ -48,7 +52,7 @@ static bool is_missing(const char *log)
 	return blank;
 }
 
-/* Returns false if the log is too damaged for a start. */
+/* Scan @log into @s. Returns false if the log is unreadable, or too damaged for a node to start. */
 static bool contents_read(const struct raft_conf *conf, const char *log, struct raft_disk_scan *s)
 {
 	int err, fd = open(log, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
@@ -63,7 +67,10 @@ static bool contents_read(const struct raft_conf *conf, const char *log, struct 
 	return !err || (err == -EILSEQ && s->mends);
 }
 
-/* The scan of a damaged log ends before the last entry. */
+/*
+ * Return the log's last index. A scan stops early at a damaged entry, so also consider the durable
+ * index in the hard state.
+ */
 static u64 last_index(const struct raft_disk_scan *s)
 {
 	return max(s->tail.index, s->state.durable);
@@ -94,7 +101,10 @@ static bool is_early_copy(const struct ctl_place *place, const struct raft_conf 
 {
 	struct raft_disk_scan s;
 
-	/* A matching stamp identifies the original file, so a normal start skips this scan. */
+	/*
+	 * If the stamp (inode and ctime) is the same as at the last stop, the log is the original
+	 * file and not a copy. So a normal start skips the scan.
+	 */
 	if (!place->commit || !ctl_place_is_of(place, conf) || place->stamp == ctl_place_stamp(log))
 		return false;
 	return contents_read(conf, log, &s) && s.state.incarnation == place->incarnation &&
@@ -107,13 +117,16 @@ static enum finding compare(const struct raft_conf *conf, const char *log,
 	struct raft_disk_scan own, noted;
 	bool has_second;
 
-	/* The note is left from an earlier group of this name. */
+	/* Ignore a NAME.place file that is left from an earlier group of the same name. */
 	if (place->group_id && place->group_id != conf->group_id &&
 	    !ctl_identity_at(place->log, conf->group_id, conf->node))
 		return CURRENT;
 	if (ran_as_other_node(place, conf, log))
 		return OTHER_NODE;
-	/* A missing mount can uncover an earlier log at the noted path. */
+	/*
+	 * Does the last-used log still exist at another path? Ignore an older log at that path,
+	 * which can appear when the file system that covered it is not mounted.
+	 */
 	has_second = !ctl_is_same_file(place->log, log) &&
 		     ctl_identity_at(place->log, conf->group_id, conf->node) &&
 		     !predates(place, conf, place->log);
@@ -129,7 +142,7 @@ static enum finding compare(const struct raft_conf *conf, const char *log,
 		return predates(place, conf, log) ? SUPERSEDED : CURRENT;
 	if (ctl_identity_is_unadmitted(place->log, conf->group_id, conf->node))
 		return CURRENT;
-	/* The kernel refuses a foreign or ruined log, and names the cause. */
+	/* Let a corrupt log or another node's log pass: the kernel will refuse it and say why. */
 	if (!contents_read(conf, log, &own))
 		return CURRENT;
 	if (!contents_read(conf, place->log, &noted))
@@ -139,7 +152,7 @@ static enum finding compare(const struct raft_conf *conf, const char *log,
 	return is_early_copy(place, conf, log) ? EARLY_COPY : CURRENT;
 }
 
-/* The note of the node's last start is returned in @place. */
+/* Read the NAME.place file into @place, and classify @log against that record of the last start. */
 static enum finding examine(const struct raft_conf *conf, const char *log, struct ctl_place *place)
 {
 	if (!ctl_place_read_own(conf, place))
@@ -185,7 +198,7 @@ static void finding_print(enum finding found, const struct raft_conf *conf, cons
 static void override_print(enum finding found, const struct raft_conf *conf, const char *log,
 			   enum last_log_use use)
 {
-	/* With a [Peer] list, only --log makes a new log beside an old one. */
+	/* If the file has [Peer] sections, raftctl up needs --log to create a second log. */
 	const char *option = conf->n_peers ? " --log with that path" : "", *name = conf->name;
 
 	if (use == LAST_LOG_READ) {
@@ -226,14 +239,17 @@ static bool is_acceptable(enum finding found, const struct raft_conf *conf, enum
 	case BESIDE_EMPTY:
 		return may_create;
 	case LEFT_BEHIND:
-		/* With a [Peer] list, new logs on a majority would begin a second group. */
+		/*
+		 * A new log takes its members from the [Peer] sections, if there are any. New logs
+		 * on a majority of the nodes would then start a second group.
+		 */
 		return may_create && !conf->n_peers;
 	default:
 		return found == CURRENT;
 	}
 }
 
-/* Returns CTL_OK, or explains why @log is not for this @use. */
+/* Return CTL_OK if @log is acceptable for @use. Otherwise print the reason and a remedy. */
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use)
 {
 	struct ctl_place place;

@@ -111,7 +111,10 @@ static int item_parse(const char *text, struct raft_ioc_change *c)
 		     CTL_OK;
 }
 
-/* Items must be hidden from getopt(3): "-3" removes member 3, and is not an option. */
+/*
+ * Is @text a +ID or -ID argument? These must be hidden from getopt(3), which would take "-3"
+ * (remove member 3) for an option.
+ */
 static bool is_item(const char *text)
 {
 	return (*text == '+' || *text == '-') && isdigit((unsigned char)text[1]);
@@ -162,7 +165,10 @@ static int options_read(int argc, char **argv, struct member_args *args)
 	return CTL_OK;
 }
 
-/* An older module rejects RAFT_MEMBERS_FORCE. As the leader, it allows any change without it. */
+/*
+ * Does the module support RAFT_MEMBERS_FORCE? An older module rejects the flag. A leader with such
+ * a module does not need the flag, because it never checks that a live quorum remains.
+ */
 static bool can_force(int fd)
 {
 	return raft_ioc_feature_bits(fd) & RAFT_FEATURE_LIVE_QUORUM;

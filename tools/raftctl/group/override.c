@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * override.c - passes overrides of member addresses to the kernel, with a file to store them in.
+ * override.c - passes the new member addresses from raftctl renumber to the kernel.
+ *
+ * These addresses override those in the log. The kernel stores them in a file that is opened here.
  */
 #include "group.h"
 
@@ -52,7 +54,10 @@ int ctl_overrides_set(const struct raft_conf *conf, struct raft_ioc_override *o)
 	return err ? CTL_FAILED : CTL_OK;
 }
 
-/* The node has started.  It can run without its overrides, so a failure is only a warning. */
+/*
+ * After a start, load the address overrides that raftctl renumber has saved. The node can run
+ * without them, so a failure is only a warning.
+ */
 void ctl_overrides_load(int fd, const struct raft_conf *conf)
 {
 	struct raft_ioc_override none = { };
@@ -62,7 +67,10 @@ void ctl_overrides_load(int fd, const struct raft_conf *conf)
 	if (ctl_overrides_path(conf, path) || access(path, F_OK))
 		return;
 	err = raft_ioc_attach(fd, conf->name) ?: file_pass(fd, path, 0, &none);
-	/* An old module never erases obsolete overrides, so an upgrade could revive them. */
+	/*
+	 * A module without address overrides cannot erase them when they become obsolete. Delete
+	 * the file, or a later upgrade could bring stale addresses back.
+	 */
 	if (err == -ENOTTY)
 		unlink(path);
 	else if (err)

@@ -31,7 +31,10 @@ const struct raft_addr *ctl_own_address(const struct raft_conf *conf)
 	return own ? &own->addr : &conf->listen;
 }
 
-/* If the members' shared file has replaced the one that join wrote, say so, and return true. */
+/*
+ * Warn and return true if this machine has run as a node that the file does not list. That happens
+ * when the members' shared configuration overwrites the file that raftctl join wrote.
+ */
 bool ctl_unlisted_tell(const struct raft_conf *conf)
 {
 	struct ctl_place place;
@@ -86,7 +89,7 @@ int ctl_own_address_check(const struct raft_conf *conf)
 
 	if (ret != -EADDRNOTAVAIL)
 		return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
-	/* Most likely the file was copied from another node. */
+	/* If another member's address is local, the file was probably copied from another node. */
 	here = raft_conf_here(conf, 0);
 	if (here < conf->n_peers)
 		snprintf(hint, sizeof(hint), "; that of node %u is: is Node right?",

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * place.c - NAME.place, the note of the log with which a group of /etc/raft last started.
+ * place.c - the NAME.place file, which records the log with which a node last started.
  *
  * A log that is missing at boot is most likely on a file system that is not mounted yet. If a
- * majority created new logs instead, they would begin a new history. An outdated log is unsafe too,
- * because it lacks votes and entries. So a small file records each start and clean stop. The file
- * is optional: without it, a missing log is created.
+ * majority of the nodes created new logs instead, the group would start again without its data. An
+ * outdated log is unsafe too, because it lacks votes and entries. To detect both cases, NAME.place
+ * records each start and clean stop of a group in /etc/raft. The file is optional: without it, a
+ * missing log is created.
  *
- * There are two copies, because the one in /var/lib/raft may be lost together with the log, and
- * /etc may be read-only.
+ * The file is kept in both /var/lib/raft and /etc/raft, because the first copy may be lost together
+ * with the log, and /etc may be read-only.
  */
 #include "group.h"
 
@@ -86,13 +87,16 @@ static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
 	return true;
 }
 
-/* Read the note of the last start, unless it came with a copy of another node's /etc/raft. */
+/*
+ * Read this node's NAME.place file. Ignore the copy in /etc/raft if it names another node, as it
+ * does when that folder was copied from another machine.
+ */
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 {
 	return place_read(conf->name, conf->node, place);
 }
 
-/* Read only the copy in /etc/raft, for a caller that must not wait for the disk of the logs. */
+/* Read NAME.place from /etc/raft only, for a caller that must not block on the log's disk. */
 bool ctl_place_read_etc(const char *name, struct ctl_place *place)
 {
 	return place_load(IN_CONF, name, place);
@@ -130,13 +134,13 @@ static void place_store(const char *name, const struct ctl_place *place, bool wa
 	}
 }
 
-/* Write or restore the note.  A failure is only a warning, because a node runs without it. */
+/* Write the NAME.place file. A failure is only a warning, because a node can run without it. */
 void ctl_place_store(const char *name, const struct ctl_place *place)
 {
 	place_store(name, place, true);
 }
 
-/* Note that the group @name, whose status is @st, runs with @log. */
+/* Record in NAME.place that the group @name, whose status is @st, runs with @log. */
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log)
 {
 	struct ctl_place place = {
@@ -147,7 +151,10 @@ void ctl_place_write(const char *name, const struct raft_ioc_status *st, const c
 		ctl_place_store(name, &place);
 }
 
-/* Was the running node's log moved or deleted? This reads no data, because the disk may hang. */
+/*
+ * Was the running node's log moved or deleted? Test the file's lock instead of reading the file,
+ * because the disk may hang.
+ */
 static bool is_gone(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
@@ -160,7 +167,10 @@ static bool is_gone(const char *path)
 	return unlocked;
 }
 
-/* Return a number that tells @log from its copies, or 0.  A node's writes leave the ctime alone. */
+/*
+ * Return a stamp that distinguishes @log from its copies, or 0 on error. The stamp of a file
+ * combines its inode number and its ctime, which the module's writes do not change.
+ */
 uint64_t ctl_place_stamp(const char *log)
 {
 	struct stat st;
@@ -172,7 +182,10 @@ uint64_t ctl_place_stamp(const char *log)
 	return (st.st_ctim.tv_sec * RAFT_NS_PER_S + st.st_ctim.tv_nsec) ^ st.st_ino;
 }
 
-/* Build the note for the stop of @group.  Returns false if its start was not noted. */
+/*
+ * Prepare the contents of NAME.place for the stop of @group. Returns false if that file does not
+ * describe the node's current run.
+ */
 static bool place_at_stop(const char *group, struct raft_ioc_status *st, struct ctl_place *place)
 {
 	int err, fd = raft_ioc_open(O_RDONLY);
@@ -192,8 +205,9 @@ static bool place_at_stop(const char *group, struct raft_ioc_status *st, struct 
 }
 
 /*
- * Like raft_ioc_stop(), but also note the index that a copy of the log must reach: the original may
- * be deleted before the next start.  The note is written last, so that it cannot delay the stop.
+ * Like raft_ioc_stop(), but also record the commit index in NAME.place. The next start can then
+ * detect an outdated copy of the log, even if the original was deleted. The file is written after
+ * the stop, so that a slow disk cannot delay the stop.
  */
 int ctl_place_stop(int fd, const char *group)
 {
@@ -233,7 +247,10 @@ bool ctl_place_is_of(const struct ctl_place *place, const struct raft_conf *conf
 	return place->group_id == conf->group_id && place->node == conf->node;
 }
 
-/* Does this node have a .place file, which a start must update? The old format has only a path. */
+/*
+ * Does this node have a NAME.place file, which a start must then update? A file in the old format
+ * has only the log's path, so read the ids from that log.
+ */
 bool ctl_place_is_noted(const struct raft_conf *conf)
 {
 	struct ctl_place place;
@@ -277,7 +294,7 @@ bool ctl_place_is_idle(const struct ctl_place *place)
  * @st: status of the group
  * @log: its path (out)
  *
- * Return: false if the path is uncertain. A group that was not started by name may have no note.
+ * Return: false if the path is uncertain. A group outside /etc/raft may have no NAME.place file.
  */
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX])
 {

@@ -81,7 +81,9 @@ static int settings_known(const struct raft_conf *conf, uint64_t features)
 	return unknown ? module_too_old(conf, raft_conf_set_key(unknown & -unknown)) : CTL_OK;
 }
 
-/* Return CTL_OK, or name the line of @conf with which the loaded module cannot start a group. */
+/*
+ * Return CTL_OK if the loaded module supports all settings in @conf. Otherwise name one it lacks.
+ */
 int ctl_conf_known(int fd, const struct raft_conf *conf)
 {
 	uint64_t features = raft_ioc_feature_bits(fd);
@@ -128,8 +130,9 @@ static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 }
 
 /*
- * Warn that a restart ends the new retention limit.  For a group outside /etc/raft, the saved limit
- * is unknown and may be the same, so only a terminal gets the warning.
+ * Warn that the new retention limit lasts only until a restart, unless the configuration file has
+ * the same limit. For a group outside /etc/raft that file is unknown, so the warning may be
+ * needless, and is printed only on a terminal.
  */
 static void lapse_warn(const struct raft_conf *now, const struct raft_ioc_status *st)
 {
@@ -198,7 +201,10 @@ static bool peer_is_member(const struct raft_conf_peer *peer,
 	       !(p->flags & RAFT_MEMBER_WITNESS) == !peer->witness;
 }
 
-/* Once the members are in the log, the file no longer needs to list them. */
+/*
+ * Warn that the [Peer] sections differ from the current members. Once the log has a member list,
+ * the sections are ignored and can be deleted.
+ */
 static void peers_warn(const char *path, const struct raft_ioc_status *st)
 {
 	char address[RAFT_ADDR_STRLEN];

@@ -14,7 +14,10 @@
 #define HEIR_MS_MAX	1000
 #define HOLD_MS_MAX	60000	/* see RAFT_FIT_HOLD */
 
-/* Cap the wait: the kernel gives up only after an election timeout, which may be an hour. */
+/*
+ * How long to wait for a leadership transfer. The wait is capped because the kernel gives up only
+ * after an election timeout, which may be as long as an hour.
+ */
 static uint32_t patience_ms(const struct raft_ioc_status *st)
 {
 	if (st->election_timeout_ms > PATIENCE_MS_MAX / 2 - 500)
@@ -85,13 +88,16 @@ static int transfer_soon(int fd, uint32_t timeout_ms, struct raft_ioc_transfer *
 	return ret;
 }
 
-/* Is the leader delaying a transfer, as for a service's --pre-down? It then keeps its lease. */
+/*
+ * Is the leader delaying a transfer on purpose, for example while the --pre-down hook of raftctl
+ * lead runs? A leader keeps its lease during such a delay.
+ */
 static bool is_held(const struct raft_ioc_status *st)
 {
 	return st->role == RAFT_ROLE_LEADER && st->transferring && st->lease_left_ns;
 }
 
-/* Wait until a held transfer has ended.  Returns true if this node no longer leads. */
+/* If the leader is delaying a transfer, wait for it. Returns true if leadership then moved. */
 static bool held_transfer_succeeds(int fd)
 {
 	int tries = HOLD_MS_MAX / HEIR_MS;

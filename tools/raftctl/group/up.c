@@ -35,7 +35,7 @@ static bool spawn_ok(const char *program, const char *arg)
 	return WIFEXITED(status) && !WEXITSTATUS(status);
 }
 
-/* The PATH of cron(8) lacks the sbin directories. */
+/* Append the sbin directories to PATH. Under cron(8), modprobe would not be found otherwise. */
 static void sbin_find(void)
 {
 	const char *path = getenv("PATH");
@@ -108,7 +108,10 @@ static void unsupported_kernel_tell(void)
 			 u.release, u.machine);
 }
 
-/* Load the module if its device is missing.  A dynamic minor has no alias for autoloading. */
+/*
+ * Load the module if /dev/raft is missing. The device has a dynamic minor number, so the kernel
+ * cannot autoload the module.
+ */
 void ctl_module_load(const char *path)
 {
 	if (!access(RAFT_DEVICE, F_OK) || rko_module_is_loaded())
@@ -160,7 +163,10 @@ static int running(int fd, const struct raft_conf *conf, const char *log,
 	if ((!is_wanted && !opt->named) || raft_ioc_status(fd, &st, NULL) ||
 	    st.group_id != conf->group_id || st.node_id != conf->node)
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
-	/* The command that started the node may have been killed before these steps. */
+	/*
+	 * Load the address overrides and write NAME.place, in case the raftctl that started the
+	 * node was killed before it did so.
+	 */
 	ctl_overrides_load(fd, conf);
 	if (ctl_place_is_in_use(&st, log))
 		ctl_place_write(conf->name, &st, log);
@@ -177,7 +183,7 @@ struct snapshot_files {
 	bool made[2];
 };
 
-/* With @for_nothing, also delete the files that this run created. */
+/* Close the snapshot files. With @for_nothing, also delete those that this command created. */
 static void snapshots_close(struct snapshot_files *f, bool for_nothing)
 {
 	int i;
@@ -209,7 +215,10 @@ static int snapshot_open(struct snapshot_files *f, int i)
 	return CTL_FAILED;
 }
 
-/* A log on a block device needs an explicit path for its snapshot files. */
+/*
+ * Open or create both snapshot files. A log on a block device gets them only if the Snapshots
+ * setting gives a path.
+ */
 static int snapshots_open(const struct raft_conf *conf, const char *log,
 			  int log_fd, struct snapshot_files *f,
 			  struct raft_ioc_start *start)
@@ -273,7 +282,7 @@ static void made_print(const struct raft_conf *conf, const char *path,
 	ctl_warn("%s: made a new log of %s in %s", conf->name, size, path);
 }
 
-/* Record the start even if the group has already stopped again. */
+/* Record the start in NAME.place, even if the group has already stopped again. */
 static void start_note(int fd, const struct raft_conf *conf, const char *log)
 {
 	struct raft_ioc_status st;
@@ -309,7 +318,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
-	/* The kernel also detects a running group, but only once a log has been opened. */
+	/* Check for a running group now. The start ioctl checks too, but needs an open log. */
 	if (!raft_ioc_attach(fd, conf->name)) {
 		ret = running(fd, conf, path, opt);
 		goto close_device;
@@ -344,7 +353,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	}
 	snapshots_close(&snapshots, ret && !others);
 	if (ret) {
-		/* The node never ran, so its new log holds no votes or entries. */
+		/* The node never ran, so its new log is empty and safe to delete. */
 		if (log.made && log.blank)
 			unlink(path);
 	} else if (log.made) {
@@ -525,7 +534,10 @@ static int group_stop(const char *group, void *arg)
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
-	/* The kernel refuses to stop a node with an armed fence, so do not move its service. */
+	/*
+	 * The kernel refuses to stop a node whose fence (the reboot timer of raftctl lead) is
+	 * armed. Skip the transfer then, because it would cause a needless failover of the service.
+	 */
 	if (*transfer && !is_fenced(group))
 		ctl_hand_over(group);
 	ret = ctl_place_stop(fd, group);
