@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The caller has loaded the file before, so the parser's warnings are not repeated. */
+/*
+ * Reload the file, and return it in @text with @key set to @value. The parser's warnings are
+ * suppressed, because the caller's earlier load has already printed them.
+ */
 static int edit(const struct raft_conf *conf, uint32_t peer_id, const char *key, const char *value,
 		char **text)
 {

@@ -32,7 +32,10 @@ bool device_is_written(const char *path)
 	return written;
 }
 
-/* A log on a device has no folder for snapshots, so set a default path. Returns true if it did. */
+/*
+ * If @log is a block device, the snapshots cannot be stored beside it. Give Snapshots a default
+ * path then, unless it is set. Returns true if @conf was changed.
+ */
 bool device_snapshots_default(struct raft_conf *conf, const char *log)
 {
 	if (*conf->snapshots || !device_is_at(log))

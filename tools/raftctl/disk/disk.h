@@ -64,7 +64,10 @@ struct node_storage {
 };
 
 int storage_find(const struct raft_conf *conf, struct node_storage *storage);
-/* Check that a new node may use these paths, so that storage_remove() is a safe rollback. */
+/*
+ * Check that these paths hold no data that a new node could destroy. A failed setup can then safely
+ * call storage_remove().
+ */
 int storage_check(const char *name, struct node_storage *storage);
 void storage_remove(const struct node_storage *storage);
 void storage_remove_unused(const struct node_storage *s);
@@ -72,7 +75,10 @@ bool storage_has_snapshot(const struct node_storage *s);
 
 /* mounts.c */
 
-/* Refuse a new @log or snapshot that the group's unit would mount over.  Returns an exit code. */
+/*
+ * Refuse to create @log or a snapshot below an unmounted mount point, where the group's systemd
+ * unit would later hide the file by mounting over it. Returns an exit code.
+ */
 int mounts_check(const struct raft_conf *conf, const char *log);
 
 /* members.c */
@@ -93,7 +99,7 @@ bool ctl_identity_is_unadmitted(const char *path, uint64_t group, uint32_t node)
 bool ctl_identity_is_older(const char *path, uint64_t group, uint32_t node, uint64_t incarnation);
 
 /*
- * log_writer.c - writes the log and the snapshot of a new group of one, or the copy of a log.
+ * log_writer.c - writes the log and the snapshot of a new one-node group, or copies a log.
  *
  * All functions return 0 or a negative errno: -EINTR if a blocked SIGINT or SIGTERM is pending.
  */
@@ -129,13 +135,20 @@ int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 
 		     const struct raft_ioc_member *self);
 /* Replace the superblock by an invalid one that has @group_id and node 0. */
 int log_writer_mark_unfinished(int fd, u64 group_id);
-/* Before the first append: the log starts after this entry, which a snapshot must cover. */
+/*
+ * Make the log start after the entry at @index, which a snapshot must cover. Call this before the
+ * first append.
+ */
 void log_writer_set_base(struct log_writer *w, u64 index, u64 term);
 /* Append a record, ignoring its old position. Returns -ENOSPC if the log is too small. */
 int log_writer_append(struct log_writer *w, const struct raft_disk_record *rec, const void *data);
-/* Append the configuration, and make the log valid.  -EILSEQ if it does not read back. */
+/*
+ * Append the configuration entry, and write the headers that make the log valid. Returns -EILSEQ if
+ * the log does not read back correctly.
+ */
 int log_writer_finish(struct log_writer *w, bool close_sessions);
-#define LOG_CLOSING_ENTRIES	(2 * RAFT_SESSIONS_MAX)	/* entries that @close_sessions adds */
+/* The number of entries that log_writer_finish() appends to close the client sessions. */
+#define LOG_CLOSING_ENTRIES	(2 * RAFT_SESSIONS_MAX)
 void log_writer_free(struct log_writer *w);
 
 /* Variants of log_writer_begin() and log_writer_finish() that keep a log's ids and hard state. */
@@ -143,10 +156,13 @@ int log_writer_begin_copy(struct log_writer *w, const struct raft_logfile *file,
 			  const struct raft_disk_scan *old);
 int log_writer_finish_copy(struct log_writer *w);
 
-/* The size of a log that holds @entries with @bytes of commands, and has room to start. */
+/* Return the log size for @entries with @bytes of commands, plus the space that a start needs. */
 u64 log_writer_size(u64 entries, u64 bytes);
 
-/* Write content at @offset of an empty snapshot file, and then its header. */
+/*
+ * Fill an empty snapshot file with snapshot_file_write(). Then write its header with
+ * snapshot_file_finish().
+ */
 int snapshot_file_write(int fd, u64 offset, const void *data, size_t len);
 int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,
 			 u32 image);
@@ -163,12 +179,18 @@ struct leader_log {
 
 /* Parse the value of --log-size.  Returns an exit code. */
 int log_size_parse(const char *text, uint64_t *bytes);
-/* The size of a log that holds @entries with @bytes of commands, and takes further commands. */
+/* Return the log size for @entries with @bytes of commands, plus room to accept new commands. */
 u64 log_size_to_fit(u64 entries, u64 bytes);
 bool log_retains(const struct raft_ioc_start *settings);
-/* The smallest log that holds these entries, and keeps them under the retention of @settings. */
+/*
+ * Like log_size_to_fit(), but also large enough that a node with a retention limit in @settings
+ * does not drop these entries for lack of space.
+ */
 u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings);
-/* The smallest log in which a node with @settings retains the leader's entries, or 0 for any. */
+/*
+ * Return the smallest log size with which a joining node with @settings retains all of the leader's
+ * entries. Returns 0 if there is no known minimum.
+ */
 u64 log_size_to_join(const struct leader_log *leader, const struct raft_ioc_start *settings);
 /* Returns CTL_OK, or explains why @log is too small for the new node of @conf. */
 int log_size_join_check(const struct leader_log *leader, const struct raft_conf *conf,
@@ -185,13 +207,13 @@ struct log_copy {
 
 /* Only check the log, and set @c->needed.  @running: the node may be writing the log. */
 int log_copy_measure(struct log_copy *c, int from, bool running);
-/* @to must be blank.  -E2BIG if it is too small. */
+/* Copy the log into the blank file @to. Returns -E2BIG if that file is too small. */
 int log_copy_write(struct log_copy *c, int from, const struct raft_logfile *to);
 
 /* replace.c - creates or replaces a file atomically.  Errors are negative errnos. */
 
 #define REPLACE_INHERIT		0x1	/* follow a symbolic link; keep the owner and permissions */
-#define REPLACE_CONCURRENT	0x2	/* nothing excludes other writers: use a random suffix */
+#define REPLACE_CONCURRENT	0x2	/* use a random suffix, as other writers may exist */
 #define REPLACE_NO_SYNC		0x4	/* the file need not survive a power cut */
 
 /* A crash can leave a file with this suffix behind.  The next replacement removes it. */
@@ -218,13 +240,19 @@ int replace_file(const char *path, const char *text, mode_t mode, unsigned int f
 
 /* Set a key in the file of @conf: in the [Peer] with the id @peer, or in [Group] if that is 0. */
 int conf_change(const struct raft_conf *conf, uint32_t peer, const char *key, const char *value);
-/* Only write the new file.  The caller may call replace_commit(), and must call replace_end(). */
+/*
+ * Like conf_change(), but do not put the new file in place yet. The caller may call
+ * replace_commit(), and must call replace_end().
+ */
 int conf_change_begin(struct replacement *r, const struct raft_conf *conf, uint32_t peer,
 		      const char *key, const char *value);
 
 /* protect.c */
 
-/* Refuse, with a message, an output path that is a node's file or, unless @for_backup, a backup. */
+/*
+ * Print an error and fail if writing to @path would overwrite one of a node's files. An existing
+ * backup is protected too, unless @for_backup is set.
+ */
 int protect_check(const char *path, bool for_backup);
 
 /* output.c */

@@ -69,7 +69,10 @@ static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *dat
 	return -ECANCELED;
 }
 
-/* Returns 0 for a log without entries, -ECANCELED for one with entries, or another errno. */
+/*
+ * Read a log's hard state into @st. Returns 0 if the log has no entries, -ECANCELED if it has
+ * entries, or another negative errno on failure.
+ */
 static int state_read(const char *path, uint64_t group, uint32_t node, struct raft_disk_state *st)
 {
 	struct raft_disk_scan scan = { .entry = scan_end, .group_id = group, .node_id = node };
@@ -84,7 +87,7 @@ static int state_read(const char *path, uint64_t group, uint32_t node, struct ra
 
 /*
  * Was the log at @path last started before @incarnation? Each start raises the incarnation, at
- * least to the current time. Returns false for an unreadable log, which is left to the kernel.
+ * least to the current time. Returns false for an unreadable log, which the kernel will report.
  */
 bool ctl_identity_is_older(const char *path, uint64_t group, uint32_t node, uint64_t incarnation)
 {
@@ -103,7 +106,10 @@ bool ctl_identity_is_unused(const char *path, uint64_t group, uint32_t node)
 	       st.generation == LOG_WRITER_GENERATION;
 }
 
-/* Is the log at @path empty, unadmitted and without a vote?  Then no other node relies on it. */
+/*
+ * Is the log at @path empty, without a vote, and not yet admitted to the quorum by a leader? Then
+ * no other node relies on this log.
+ */
 bool ctl_identity_is_unadmitted(const char *path, uint64_t group, uint32_t node)
 {
 	struct raft_disk_state st;

@@ -2,8 +2,8 @@
 /*
  * log_copy.c - copies a log into a file of another size.
  *
- * The copy is the same log to the node and its peers: only the positions of the records differ.
- * A torn last write is dropped, as at a start.
+ * The copy keeps the log's ids, hard state and entries. Only the positions of the records differ. A
+ * torn last write is dropped, as it is when a node starts.
  */
 #include "disk.h"
 
@@ -16,7 +16,10 @@ struct pass {
 	u64 bytes;			/* total size of the records so far */
 };
 
-/* Compute the copy's minimum size. Retention never requires more than the old log's size. */
+/*
+ * Compute the copy's minimum size. The extra space for retention is capped at the old log's size,
+ * because the old log was large enough to retain these entries.
+ */
 static void size_choose(struct log_copy *c, u64 bytes)
 {
 	u64 to_fit = log_size_to_fit(0, bytes);
@@ -38,7 +41,9 @@ static int copy_entry(void *ctx, const struct raft_disk_record *rec, const u8 *d
 	struct pass *p = ctx;
 
 	p->bytes += raft_disk_record_bytes(rec->len);
-	/* Once the entries do not fit, only count them for the message. */
+	/*
+	 * Once the copy is full, only add up the sizes, so that the error can name the size needed.
+	 */
 	if (!p->to || log_writer_size(0, p->bytes) > p->to->size)
 		return 0;
 	return begin_once(p) ?: log_writer_append(&p->writer, rec, data);
@@ -65,7 +70,10 @@ int log_copy_measure(struct log_copy *c, int from, bool running)
 
 	if (err != -EILSEQ || !running)
 		return err;
-	/* Writes during a scan look like damage, but not at the same entry twice. */
+	/*
+	 * A write by the running node can make the log look corrupt during a scan. Scan again, and
+	 * report corruption only if the same entry is bad both times.
+	 */
 	err = scan(&(struct pass){ c }, from);
 	return err == -EILSEQ && c->scan.bad.index != first.index ? 0 : err;
 }

@@ -2,15 +2,16 @@
 /*
  * log_size.c - how large a new log must be.
  *
- * A node with a retention limit keeps only a part of its log, whatever the limit.  So each command
- * that fills a new log with existing entries checks the size here.
+ * A node with a retention limit also drops old entries when its log is filled beyond a certain
+ * percentage, even if the limit is not reached. So each command that fills a new log with existing
+ * entries checks the size here.
  */
 #include "disk.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-/* The part of the log's reserve that log_writer_size() already includes. */
+/* The kernel reserves log space for its own entries. log_writer_size() includes this much of it. */
 #define SPARE_BYTES	(128u << 10)
 
 int log_size_parse(const char *text, uint64_t *bytes)
@@ -29,7 +30,10 @@ bool log_retains(const struct raft_ioc_start *settings)
 	return settings->retain_entries || settings->retain_bytes;
 }
 
-/* Without a loaded module, assume an older one, which keeps less. */
+/*
+ * Does the module reserve log space for elections and membership changes? If no module is loaded,
+ * assume an older one without that reserve, which retains fewer entries.
+ */
 static bool module_has_reserve(void)
 {
 	int fd = raft_ioc_open(O_RDONLY);
@@ -43,8 +47,8 @@ static bool module_has_reserve(void)
 }
 
 /*
- * The percentage of a log that retention keeps. An older module drops half of the log once usage
- * exceeds SnapshotAt.
+ * Return how full a log may get, in percent, before retention drops entries to make room. An older
+ * module drops half of the log once usage exceeds SnapshotAt.
  */
 static u32 kept_percent(const struct raft_ioc_start *settings)
 {
@@ -80,7 +84,10 @@ static bool is_lower(u64 limit, u64 other)
 	return limit && (!other || limit < other);
 }
 
-/* A node with a lower limit than the leader's is meant to drop more. */
+/*
+ * Does the node have retention limits that are at least as high as the leader's? With a lower
+ * limit, the node is meant to drop entries that the leader keeps.
+ */
 static bool retains_as_much(const struct raft_ioc_start *own, const struct leader_log *leader)
 {
 	return log_retains(own) && !is_lower(own->retain_entries, leader->retain_entries) &&
@@ -94,13 +101,15 @@ u64 log_size_to_join(const struct leader_log *leader, const struct raft_ioc_star
 	if (leader->used == LEADER_LOG_UNKNOWN || !retains_as_much(settings, leader))
 		return 0;
 	needed = log_size_needed(0, leader->used, settings);
-	/* The estimate has a margin, which a log as large as the leader's does not need. */
+	/* @needed includes a safety margin. Cap it at the leader's log size, if that is enough. */
 	if (module_has_reserve() || leader->used <= leader->size / 100 * kept_percent(settings))
 		return min(needed, leader->size);
 	return needed;
 }
 
-/* LogSize does not apply to an existing file or a device. */
+/*
+ * Return the size of an existing @log, which LogSize does not change. Otherwise return @log_size.
+ */
 static u64 size_at(const char *log, u64 log_size)
 {
 	int fd = open(log, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);

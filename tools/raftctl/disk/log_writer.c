@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * log_writer.c - writes the log and the snapshot of a new group of one, or the copy of a log.
+ * log_writer.c - writes the log and the snapshot of a new one-node group, or copies a log.
  *
  * The superblock is written last, so the kernel refuses an unfinished log.
  */
@@ -17,12 +17,16 @@
 #include <unistd.h>
 
 #define WRITE_BYTES	(2u << 20)
-#define START_BYTES	(256u << 10)	/* headers, the configuration, the kernel's reserve */
+/* Space for the log's headers, the configuration entry, and the kernel's reserve. */
+#define START_BYTES	(256u << 10)
 
 static_assert(RAFT_DISK_RECORD_MAX + RAFT_DISK_BLOCK_MAX <= WRITE_BYTES);
 static_assert(RAFT_ADDR_PACKED == RAFT_ADDR_BYTES);
 
-/* The device's physical block size, which the kernel would choose.  The largest size is safe. */
+/*
+ * Return the log's block size. Like the kernel, use the device's physical block size. If that is
+ * unknown, use the largest block size, which is safe on any device.
+ */
 static u32 block_size(int fd)
 {
 	/* A partition uses the queue of its disk. */
@@ -47,7 +51,10 @@ static u32 block_size(int fd)
 	return size == RAFT_DISK_BLOCK_MIN ? size : RAFT_DISK_BLOCK_MAX;
 }
 
-/* A device cannot be deleted, so the next attempt must recognize its content as unfinished. */
+/*
+ * Mark the log as unfinished. A block device cannot be deleted after an interruption, so the next
+ * attempt needs this mark to know that it may erase the device.
+ */
 int log_writer_mark_unfinished(int fd, u64 group_id)
 {
 	const struct raft_disk_super_le mark = { .group_id = cpu_to_le64(group_id) };
@@ -89,7 +96,7 @@ int log_writer_begin_copy(struct log_writer *w, const struct raft_logfile *file,
 		.pos = old->super.data_start,
 	};
 	w->sb.data_end = file->size;
-	/* The ring and the chain of checksums begin anew. */
+	/* The copy starts at the beginning of the ring buffer, with a new chain of checksums. */
 	w->st.base = (struct raft_disk_point){ .pos = w->pos };
 	w->st.durable_crc = 0;
 	log_writer_set_base(w, old->state.base.index, old->state.base.term);
@@ -181,8 +188,9 @@ static int append_configuration(struct log_writer *w)
 }
 
 /*
- * Close all sessions. Only eviction can do that, so fill the session table with dummy sessions.
- * No-ops come first, because a client may hold a session id from just past the end of the old data.
+ * Close all client sessions. A session ends only by eviction, so fill the session table with dummy
+ * sessions. A session's id is its log index, and an old client may hold an id from just past the
+ * end of the restored data. So append no-ops first, to keep the dummies from getting such ids.
  */
 static int evict_sessions(struct log_writer *w)
 {
@@ -211,7 +219,7 @@ static int write_headers(struct log_writer *w)
 
 	w->st.stale_from = w->st.durable + 1;
 	w->st.flags |= RAFT_DISK_CLEAN;
-	/* Both slots must be valid. */
+	/* The hard state is stored in two slots, and both must be valid. */
 	for (int older = 1; !err && older >= 0; older--) {
 		w->st.generation = LOG_WRITER_GENERATION - older;
 		raft_disk_state_encode(&w->st, w->sb.log_id, slot);

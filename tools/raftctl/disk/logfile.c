@@ -73,8 +73,8 @@ int raft_logfile_dir_make(const char *path)
 }
 
 /*
- * O_EXCL claims a block device, as mount(8) and mkfs(8) do.  The claim of a stopped node, or of a
- * program that udev runs, may last a moment longer.
+ * Open an existing log. O_EXCL opens a block device exclusively, as mount(8) and mkfs(8) do. Retry
+ * on EBUSY, because a node that has just stopped, or a udev helper, may still hold the device.
  */
 static int there_open(struct raft_logfile *log, const char *path, int mode)
 {
@@ -88,7 +88,10 @@ static int there_open(struct raft_logfile *log, const char *path, int mode)
 	}
 }
 
-/* A regular file created under /dev by mistake would be in memory, and lost at the next boot. */
+/*
+ * Is @path in /dev? A missing log must not be created there: the file would be in memory, and lost
+ * at the next boot.
+ */
 bool raft_logfile_names_device(const char *path)
 {
 	return !strncmp(path, "/dev/", strlen("/dev/")) &&
@@ -189,7 +192,10 @@ bool raft_logfile_is_slot(int fd)
 	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type == F_RDLCK && lock.l_pid == -1;
 }
 
-/* No node runs on a device that O_EXCL has claimed, so its lock is most likely udev's. */
+/*
+ * Lock the log. For a block device, wait for the lock: our O_EXCL open proves that no node uses the
+ * device, so the holder is most likely udev.
+ */
 static int lock_take(int fd, bool is_device)
 {
 	for (int ms = 0; flock(fd, LOCK_EX | LOCK_NB); ms += RETRY_MS) {
@@ -243,7 +249,10 @@ static void disable_copy_on_write(int fd)
 	ioctl(fd, FS_IOC_SETFLAGS, &flags);
 }
 
-/* Make a blank file @size bytes long, and durable.  -ENOSPC comes before anything is written. */
+/*
+ * Fill a blank file with @size zeros, and sync it. The space is allocated first, so a full disk
+ * gives -ENOSPC before anything is written.
+ */
 int raft_logfile_allocate(int fd, uint64_t size)
 {
 	struct stat st;
@@ -261,7 +270,7 @@ static void remove_beside(const char *path, const char *suffix)
 		unlink(name);
 }
 
-/* Is @path the unfinished copy of a resize? */
+/* Is @path a temporary copy of a log, left behind by an interrupted raftctl resize? */
 bool raft_logfile_is_leftover(const char *path)
 {
 	char full[PATH_MAX];
@@ -270,8 +279,9 @@ bool raft_logfile_is_leftover(const char *path)
 }
 
 /*
- * A resize that was killed before its rename may have left a copy, which this start would outdate.
- * If it was killed just after the rename, a power cut could still bring the old log back.
+ * Clean up after a killed raftctl resize. If it died before its rename, delete its copy of the log,
+ * which becomes stale once the node starts. If it died just after the rename, sync the directory,
+ * or a power cut could bring the old log back.
  */
 static int settle_resize(const char *path)
 {

@@ -2,8 +2,9 @@
 /*
  * mounts.c - keeps a node's new files out of a mount point whose file system is not mounted.
  *
- * The group's unit would mount it later, and hide them.  raftctl does not mount it: the operator
- * may be repairing the disk, and another group may be running in the bare mount point.
+ * The group's systemd unit would mount the file system later, and so hide the files. raftctl does
+ * not mount it either: the operator may be repairing the disk, and another group may be using files
+ * in the directory underneath.
  */
 #include "disk.h"
 
@@ -61,7 +62,10 @@ static struct mount_unit mount_parse(char **rest)
 	return m;
 }
 
-/* A manual mount has no unit file, and a masked mount unit is not loaded. */
+/*
+ * Should this file system be mounted, but is not? Ignore manual mounts, which have no unit file,
+ * and masked units, which are not loaded.
+ */
 static bool mount_is_missing(const struct mount_unit *m)
 {
 	return *m->file && !strcmp(m->load_state, "loaded") && strcmp(m->active_state, "active") &&
@@ -80,7 +84,7 @@ static bool unit_mounts(const char *name, const struct mount_unit *m)
 
 static int path_check(const char *name, const char *path)
 {
-	/* This comes first, because it triggers an automount. */
+	/* Access the path before asking systemd, because the access triggers any automount. */
 	bool is_new = access(path, F_OK);
 	char text[CTL_SYSTEMCTL_TEXT], *rest;
 	struct mount_unit m;

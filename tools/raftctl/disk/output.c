@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * output.c - the output of a command: stdout, a device, or a file that is complete or absent.
+ * output.c - writes a command's output to stdout, to a device, or atomically to a file.
  */
 #include "disk.h"
 
@@ -88,7 +88,10 @@ int output_write(const struct output *out, const void *buf, size_t len)
 	return CTL_OK;
 }
 
-/* Without hard links, as on FAT, the old file is renamed, and its name is vacant for a moment. */
+/*
+ * Keep the old file as PATH.kept-N, with a hard link. On a file system without hard links, such as
+ * FAT, rename the file instead. PATH is then missing for a moment.
+ */
 static int keep_old(struct output *out)
 {
 	struct stat st;
@@ -110,7 +113,10 @@ static int commit_beside_old(struct output *out)
 	if (err)
 		return err;
 	err = raft_logfile_dir_sync(out->kept) ?: replace_commit(&file);
-	/* If both names are links to one file, rename(2) leaves both. */
+	/*
+	 * After a failure, put the old file back. rename(2) does nothing if both names are hard
+	 * links to the same file, so also unlink the second name.
+	 */
 	if (!file.done && !rename(out->kept, file.path))
 		unlink(out->kept);
 	return err;
@@ -124,7 +130,7 @@ static int commit(struct output *out)
 	progress_update(0, 0);
 	if (out->is_file)
 		return out->keep_old ? commit_beside_old(out) : replace_commit(&file);
-	/* Stdout may be a file, too. */
+	/* Sync stdout too, if it is redirected to a regular file. */
 	return fstat(out->fd, &st) || (S_ISREG(st.st_mode) && fsync(out->fd)) ? -errno : 0;
 }
 

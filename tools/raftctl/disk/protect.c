@@ -16,7 +16,10 @@
 
 #include "backup_format.h"
 
-/* Only the first line that is not a comment counts, so a file with a mistake is protected, too. */
+/*
+ * These patterns recognize a file by its first line that is not a comment. So a file with a syntax
+ * error further down is still protected.
+ */
 #define COMMENTS	"^(\xef\xbb\xbf)?([[:space:]]|#[^\n]*\n)*"
 #define CONFIGURATION	COMMENTS "\\[[[:blank:]]*(group|peer)[[:blank:]]*]"
 #define KEY		COMMENTS "(none([[:space:]]|#[^\n]*\n)+)?[a-z0-9+/]{43}=([[:space:]#]|$)"
@@ -41,7 +44,10 @@ static bool is_named(const char *path, const char *pattern)
 	return realpath(path, full) && !fnmatch(pattern, full, FNM_PATHNAME);
 }
 
-/* @start is the beginning of the file.  Each magic number ends with a NUL. */
+/*
+ * Return what kind of protected file this is, or NULL. @start holds the file's first bytes. Each
+ * magic number ends with a NUL, so strcmp() can match it.
+ */
 static const char *describe(int fd, const char *path, const char *start, bool for_backup)
 {
 	if (raft_logfile_is_slot(fd) || !strcmp(start, RAFT_DISK_MAGIC) ||

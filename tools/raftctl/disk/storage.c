@@ -22,7 +22,10 @@ int storage_find(const struct raft_conf *conf, struct node_storage *s)
 	return CTL_OK;
 }
 
-/* Refuse existing data, except the node's own log on a device, which outlives a reinstallation. */
+/*
+ * Refuse paths that already hold data. The exception is this node's own log on a block device,
+ * which can survive a reinstallation of the machine.
+ */
 int storage_check(const char *name, struct node_storage *s)
 {
 	int i, code = CTL_OK;
@@ -44,7 +47,7 @@ int storage_check(const char *name, struct node_storage *s)
 	return code;
 }
 
-/* Snapshots that have outlived their log may be the last copy of the data. */
+/* Does a snapshot file have contents? If the log is lost, they may be the last copy of the data. */
 bool storage_has_snapshot(const struct node_storage *s)
 {
 	struct stat st;
@@ -79,7 +82,10 @@ static bool snapshot_is_of(const char *path, uint64_t group_id)
 	return len >= 0 && (!head.group_id || le64_to_cpu(head.group_id) == group_id);
 }
 
-/* Remove the storage of an attempt whose group never ran, unless another group has used it. */
+/*
+ * Remove the log and snapshots of an interrupted setup whose group never ran. Keep them if another
+ * group has used these paths since.
+ */
 void storage_remove_unused(const struct node_storage *s)
 {
 	const char *log = s->path[0];
