@@ -28,7 +28,7 @@ static void show_progress(enum backup_phase phase, uint64_t done, uint64_t total
 	progress_update(done, total);
 }
 
-/* @place names the file in an error message. */
+/* Take the backup, and report any error. @place names the output file in that report. */
 static int take(struct backup_job *job, const char *group, const char *place)
 {
 	int err = backup_take(job);
@@ -71,7 +71,7 @@ static int take_through_spool(struct backup_job *job, const char *group, const s
 
 	if (isatty(out->fd))
 		return ctl_usage("backup: %s is a terminal, expected a file or a pipe", out->name);
-	/* A restore would refuse the data that follows the backup. */
+	/* Refuse a block device: a restore would reject the trailing bytes after the backup. */
 	if (!fstat(out->fd, &st) && S_ISBLK(st.st_mode))
 		return ctl_usage("backup: %s is a disk, expected a file or a pipe", out->name);
 	snprintf(place, sizeof(place), "a temporary file in %s (TMPDIR)", spool_dir());
@@ -94,9 +94,10 @@ static bool is_stderr(int fd)
 }
 
 /*
- * Return why the file at @path may have data that the new backup lacks, or NULL.  A group that
- * began again can have its old id.  Then its history differs or, on a module without histories,
- * its index has gone back.
+ * Return why the file at @path may have data that the new backup lacks, or NULL. Comparing group
+ * ids is not enough, because a recreated group can have its old id. Such a group has another
+ * @history (its creation date). With a module that lacks that field, only a lower last index
+ * reveals the new group.
  */
 static const char *reason_to_keep(const char *path, const struct backup_info *new)
 {
@@ -125,7 +126,10 @@ static int backup(struct backup_job *job, const char *group, const char *path)
 	       output_open(&out, path, true);
 	if (code)
 		return code;
-	/* With nohup or 2>&1 the summary would follow the backup, and invalidate it. */
+	/*
+	 * If stderr goes to the same file as the backup, as with nohup or 2>&1, print no summary.
+	 * The text would be appended to the backup and corrupt it.
+	 */
 	quiet = is_stderr(out.fd);
 	job->file = out.fd;
 	code = out.is_file ? take(job, group, path) : take_through_spool(job, group, &out);

@@ -238,7 +238,7 @@ static void line_committed(struct feeder *f, uint64_t number,
 	result_print(f->args, r);
 	if (ctl_written())
 		return;
-	/* Stop, because later commits could not be reported either. */
+	/* Writing to stdout failed. Stop, because later commits could not be reported either. */
 	if (!f->untold)
 		ctl_warn("line %llu is committed, but its index cannot be written",
 			 (unsigned long long)number);
@@ -371,7 +371,7 @@ static int propose_lines(const struct propose_args *args)
 	unsigned int i, n = 0;
 	int fd, code;
 
-	/* Test the attachment first, or every job would print the same error. */
+	/* Try to attach to the group once, or every job thread would print the same error. */
 	code = ctl_attach(args->group, O_RDWR, &fd);
 	if (code)
 		return code;
@@ -514,7 +514,10 @@ static int text_end(int argc, char **argv, int first)
 	return i;
 }
 
-/* The words of the text are left in @argv from @optind on; returns their number. */
+/*
+ * Parse the command line. Returns the number of words in the text to propose, or -1 on error. Those
+ * words are left in @argv, starting at optind.
+ */
 static int words_read(int argc, char **argv, struct propose_args *args)
 {
 	int first, end, i;
@@ -548,7 +551,7 @@ static int words_read(int argc, char **argv, struct propose_args *args)
 	if (end - first > 1 && !args->group && ctl_group_runs(argv[first]))
 		ctl_warn("\"%s\" is taken for a part of the command; the group is named by -g %s",
 			 argv[first], argv[first]);
-	/* A script may well propose the group's name, and expects silence. */
+	/* Warn only on a terminal, because a script may propose the group's name on purpose. */
 	else if (!args->group && isatty(STDERR_FILENO) && ctl_group_runs(argv[first]))
 		ctl_warn("\"%s\" is taken for the command itself; the group is named by -g %s",
 			 argv[first], argv[first]);

@@ -11,8 +11,9 @@
 #define POLL_US		50000
 
 /*
- * A member with a new log learns of its membership from the leader. A node that no leader contacts
- * within an election timeout counts as a non-member. Returns the rest of @timeout_ms, or 0.
+ * Wait until this node knows that it is a member. A node with a new log learns that from the
+ * leader. Give up if no leader contacts it within an election timeout, unless the node knows that
+ * it has lost its log. Returns the rest of @timeout_ms, or 0 on failure.
  */
 static uint32_t membership_wait(int fd, uint32_t timeout_ms)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * session.c - opens sessions for repeated commands, and reports what a state machine has applied.
+ * session.c - opens client sessions for safe retries, and reports a state machine's applied index.
  */
 #include "log.h"
 

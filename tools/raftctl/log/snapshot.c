@@ -51,7 +51,10 @@ static int spool(int from)
 	return -1;
 }
 
-/* The kernel accepts only a whole regular file, so spool any other input. */
+/*
+ * The kernel reads a snapshot only from a whole regular file. If stdin is anything else, copy it to
+ * a temporary file.
+ */
 static int stdin_open(void)
 {
 	struct stat st;
@@ -79,8 +82,8 @@ static int source_open(const struct snapshot_args *args)
 }
 
 /*
- * Other nodes accept an empty state only from a state machine, which the kernel recognizes by a
- * poll for snapshot requests.
+ * Other nodes accept an empty snapshot only if it comes from a state machine. The kernel treats a
+ * program as a state machine once it polls for snapshot requests. So poll once if @from is empty.
  */
 static int confirm_empty_state(int fd, int from)
 {
@@ -105,7 +108,10 @@ static int take(const struct snapshot_args *args)
 	if (code)
 		return code;
 	ret = raft_ioc_status(fd, &st, NULL);
-	/* The file is probably a backup that was meant for a new group. */
+	/*
+	 * This node was configured as a new one-node group, but has rejoined its old group. Refuse
+	 * the file, which is probably a backup that was meant for the new group.
+	 */
 	if (!ret && !args->empty && st.state & RAFT_STATUS_REJOINED) {
 		close(fd);
 		ctl_warn("%s: this node lists only itself, but has rejoined a running group. To restore a backup, start with a new Id and a new log. To take a snapshot, restart the node first",
@@ -182,7 +188,10 @@ static int save(const struct snapshot_args *args)
 	if (code)
 		return code;
 	fprintf(to_stdout ? stderr : stdout, "%" PRIu64 "\n", (uint64_t)from.index);
-	/* Scripts read the index from stderr, and cron mails any other output there. */
+	/*
+	 * Print this hint only on a terminal. Scripts may read the index from stderr, and cron
+	 * would mail the hint after every run.
+	 */
 	if (isatty(STDERR_FILENO))
 		tell_age(fd, from.index);
 	return CTL_OK;
@@ -240,7 +249,10 @@ static int ctl_snap(int argc, char **argv)
 		ctl_warn("snapshot: expected one of --file, --empty and --save; --empty discards the commands and any state");
 		return CTL_USAGE;
 	}
-	/* The applied index is no safe default: commands newer than the file would be lost. */
+	/*
+	 * Do not default to the applied index. The file may be older than that index, and
+	 * compaction would then drop commands that the file lacks.
+	 */
 	if (args.file && !args.index)
 		return ctl_usage("snapshot: --file needs --index N, the last in that state");
 	if (args.no_compact && args.keep)
