@@ -71,7 +71,10 @@ void serve_alarm(struct call *c)
 		c->unsupported = has_alarms ? &needs_daemons : &needs_format;
 		call_write(c);
 	} else if (etcd.log.leader) {
-		/* As in etcd, listing needs a commit. "etcdctl endpoint health" relies on that. */
+		/*
+		 * As in etcd, listing the alarms succeeds only if the group can commit. "etcdctl
+		 * endpoint health" relies on this behavior.
+		 */
 		health_check(c);
 	} else {
 		call_end(c, &(struct outcome){});

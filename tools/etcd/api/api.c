@@ -132,7 +132,7 @@ static const struct route routes[] = {
 	  .has_many = true, .is_open = true },
 };
 
-/* Unsupported parts of etcd's API, with the alternative. */
+/* Unsupported parts of etcd's API: JSON path prefix, gRPC method prefix, and error message. */
 static const char *const elsewhere[][3] = {
 	{ "cluster/member/", CLUSTER, "members are changed by raftctl" },
 	{ "maintenance/", MAINTENANCE, "this maintenance call is not supported" },
@@ -150,7 +150,7 @@ const struct route *route_find(struct bytes name, bool is_grpc)
 	return NULL;
 }
 
-/* Returns the alternative to an unsupported call, or NULL. */
+/* Returns the error message for a known but unsupported etcd call, or NULL for other names. */
 const char *route_elsewhere(struct bytes name, bool is_grpc)
 {
 	size_t i;
@@ -164,9 +164,11 @@ const char *route_elsewhere(struct bytes name, bool is_grpc)
 /* --- Admission ------------------------------------------------------------ */
 
 /*
- * Returns the error, if any, for a request that has had no effect yet.  etcd's Go client spreads
- * its calls over all endpoints, and repeats a write on the next one only after an error with
- * exactly this text.
+ * Returns the error with which to refuse a new request, or NULL if this node can serve it.
+ *
+ * etcd's Go client spreads its calls over all endpoints. It retries a write on the next endpoint
+ * only if the error has the exact text of try_next. The retry is safe, because the request has had
+ * no effect yet.
  */
 static const struct failure *refusal(const struct stream *s, enum need need)
 {
@@ -188,8 +190,9 @@ const struct failure *api_admit(const struct stream *s)
 }
 
 /*
- * Returns why an open stream should move to another node, or NULL. Unary calls normally just time
- * out. A lock waiter stays as long as the store is current.
+ * Returns an error if the open stream @s should end so that its client moves to another node, or
+ * else NULL. Unary calls are normally left to time out. A client that waits for a lock may stay as
+ * long as this node's store keeps up with the log.
  */
 const struct failure *api_dismiss(const struct stream *s)
 {
@@ -206,7 +209,10 @@ static void watch_refuse(struct call *c, const struct outcome *o)
 	stream_end(c->stream, &commits_stalled);
 }
 
-/* While reads work, Patroni repeats a refused watch without a pause, and logs each failure. */
+/*
+ * Delays the refusal of a watch. As long as reads work, Patroni retries a refused watch without a
+ * pause and logs each failure.
+ */
 static void watch_refuse_slowly(struct call *c)
 {
 	c->done = watch_refuse;
@@ -226,7 +232,7 @@ void api_serve(struct stream *s, struct bytes data)
 		return;
 	}
 	c = call_new(NULL);
-	/* The client may send more before this is answered. */
+	/* Copy the request, because more input may overwrite the buffer before the response. */
 	data = arena_copy(&c->memory, data.data, data.len);
 	error = s->by->read(&c->memory, s->route->request, data, &c->request);
 	call_attach(c, s, data.len);

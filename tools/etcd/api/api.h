@@ -14,8 +14,10 @@
 /**
  * struct settings - options with a default
  * @retention_ms: automatic compaction keeps the history of this period
- * @retention_revisions: or, if not 0, this many revisions.  Both 0: no automatic compaction
- * @retention_is_set: by an option.  Otherwise the period shrinks when memory is short
+ * @retention_revisions: if not 0, the number of revisions to keep instead. Automatic
+ *	compaction is off if both fields are 0
+ * @retention_is_set: an option has set the retention. The default period shrinks when memory
+ *	is short
  * @progress_ms: interval of progress notifications to idle watches
  */
 struct settings {
@@ -26,7 +28,10 @@ struct settings {
 
 extern struct settings settings;
 
-/* gRPC clients skip a field that is newer than VERSION_SAID, but a JSON parser may reject it. */
+/*
+ * Whether a response may include fields that etcd added after the version that this daemon reports
+ * (VERSION_SAID). gRPC clients skip unknown fields, but a JSON parser may reject them.
+ */
 static inline bool takes_newer_fields(const struct stream *s)
 {
 	return s->by == &by_grpc;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * chores.c - periodic proposals: compaction, the daemon's description, format changes and revision
- * jumps. Also the checks for a small or full log.
+ * chores.c - the daemon's periodic tasks ("chores").
  *
- * A proposal may be applied twice, late or never, so each chore checks the store again.
+ * The chores propose commands that compact the history, publish this daemon's name and URLs, change
+ * the storage format, and raise the revision. They also check whether the log is too small or full.
+ *
+ * A proposal may be applied twice, late or never. So each chore checks the store on every run to
+ * see whether its command is still needed.
  */
 #include <err.h>
 #include <string.h>
@@ -15,9 +18,11 @@
 #define BY_REVISION_MS	300000		/* compaction interval in revision mode */
 #define UPGRADE_MS	2000		/* a format change usually takes less time */
 #define POSTPONE_MS	30000		/* wait for the other daemons after a restore */
-#define RECENT_MS	3600000		/* skip that wait if the restore is older */
+/* Skip the wait of POSTPONE_MS if the restore is older than this. */
+#define RECENT_MS	3600000
 #define ROOM_MIN	(2 << 20)	/* log space for a large put, with 4 KiB blocks */
-#define OVERDUE_MS	1000		/* wait for the snapshot of a nearly full log */
+/* A nearly full log counts as full once it has waited this long for a snapshot. */
+#define OVERDUE_MS	1000
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
@@ -37,7 +42,7 @@ static void chore_done(struct call *c, const struct outcome *o)
 		reformat = NULL;
 	if (c == jump)
 		jump = NULL;
-	/* The steps of an upgrade follow each other without a pause. */
+	/* The storage format has changed. Run the next step of the upgrade at once. */
 	if (!o->failure && c->command.format)
 		next_round = 0;
 }
@@ -87,8 +92,9 @@ static void auto_compact(void)
 }
 
 /*
- * Only commands advance the store's clock.  So an empty command follows the last write, and voids
- * all commands that were proposed before that write and are still in flight.
+ * Proposes an empty command STORE_LATE ms after the last write. The store discards commands that
+ * are too old by its clock, but only commands advance that clock. Without the empty command, an
+ * idle store would still accept a delayed command that was proposed before the last write.
  */
 static void advance_clock(void)
 {
@@ -138,7 +144,7 @@ static void descriptions_retire(void)
 	if (!m)
 		return;
 	retirement = call_new(chore_done);
-	/* Do not retry: the id may have been reused by then. */
+	/* Do not retry: a new member may have taken this node id by then. */
 	retirement->wanted = false;
 	retirement->memory = memory;
 	retirement->command.member = m;
@@ -158,7 +164,11 @@ static void format_change(void)
 	call_write(reformat);
 }
 
-/* An older daemon prevents the revision jump. Serve anyway, and jump after its upgrade. */
+/*
+ * After a restore from a backup, requests wait until the revision has been raised (the "jump"). If
+ * a member's daemon is too old to apply the jump, serve requests anyway. The jump then happens
+ * after that daemon is upgraded.
+ */
 static void jump_postpone(void)
 {
 	bool is_recent = format_restore_revision() > revision_of_date(date_ms() - RECENT_MS);
@@ -199,7 +209,10 @@ static void reach_lowest_revision(void)
 		warnx("node %ju has no such daemon", (uintmax_t)format_member_below(FORMAT_JUMPS));
 }
 
-/* Each snapshot writes the store twice, and is due after 3/8 of the log. */
+/*
+ * Warns if the log is too small for the store. A snapshot is due whenever 3/8 of the log has been
+ * written, and each snapshot writes the whole store twice.
+ */
 static void log_size_check(const struct raft_ioc_status *status)
 {
 	static uint64_t next;		/* the size of the store at the next warning */
@@ -214,7 +227,10 @@ static void log_size_check(const struct raft_ioc_status *status)
 	      (uintmax_t)howmany(used, 1 << 20) * LOG_PER_STORE);
 }
 
-/* Detects a nearly full log. Probes still fit, but a refused put blocks later renewals. */
+/*
+ * Detects a nearly full log. The empty commands that test for commits still fit into such a log, so
+ * they reveal nothing. But a put that does not fit blocks the lease renewals behind it.
+ */
 static void log_room_check(const struct raft_ioc_status *status)
 {
 	bool is_short = status->state & RAFT_STATUS_FULL ||

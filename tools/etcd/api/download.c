@@ -16,7 +16,7 @@
 #include "api.h"
 #include "backup.h"
 
-#define DOWNLOADS_MAX	4		/* each occupies disk space */
+#define DOWNLOADS_MAX	4		/* each has a temporary file on disk */
 #define QUORUM_MS	4000		/* less than the timeout of etcdctl's commands */
 #define BLOB_SIZE	65536
 
@@ -85,7 +85,10 @@ static void *writer_run(void *download)
 	struct download *d = download;
 
 	d->error = module_backup(&d->job);
-	/* Fall back to a local backup: as with etcd, recovery from quorum loss may need one. */
+	/*
+	 * No quorum has answered, so back up this node's local state. As with etcd, the operator
+	 * may need that backup to recover from the loss of the quorum.
+	 */
 	if (d->error == -ETIMEDOUT) {
 		d->job.local = true;
 		d->error = module_backup(&d->job);
@@ -105,10 +108,13 @@ static void writer_finished(struct event_source *finished, unsigned int events)
 	if (!d->stream) {
 		download_free(d);
 	} else if (d->error) {
-		/* etcd's client would silently retry a call that ends as unavailable. */
+		/* Avoid GRPC_UNAVAILABLE: etcd's client would retry without showing the error. */
 		download_fail(d->stream, GRPC_FAILED_PRECONDITION, d->job.why);
 	} else if (d->job.local && etcd.log.leader) {
-		/* The quorum is not lost, so other nodes have the writes that this one lacks. */
+		/*
+		 * Refuse a backup of only the local state while there is a leader. Other nodes then
+		 * have the writes that this node lacks.
+		 */
 		download_fail(d->stream, GRPC_FAILED_PRECONDITION, outdated);
 	} else {
 		if (d->job.local)

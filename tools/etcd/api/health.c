@@ -2,13 +2,15 @@
 /*
  * health.c - /health, /livez and /readyz as in etcd 3.5, and gRPC's health service.
  *
- * Neither a leader nor a quorum proves that writes work, so readiness takes a commit.
+ * Writes can fail even if there is a leader and a quorum. So the node reports that it is ready only
+ * after it has committed an empty command.
  */
 #include "api.h"
 
-#define RECHECK_MS	500		/* minimum; streams are polled only once a second */
+/* Minimum interval between the checks of a Health.Watch. Streams are polled only once a second. */
+#define RECHECK_MS	500
 
-enum { SERVING = 1, NOT_SERVING };	/* of grpc.health.v1 */
+enum { SERVING = 1, NOT_SERVING };	/* status values of grpc.health.v1 */
 enum check { CHECK_CORRUPTION, CHECK_SERIALIZABLE, CHECK_LINEARIZABLE, CHECKS };
 
 static const char *const check_names[CHECKS] = {

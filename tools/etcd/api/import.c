@@ -18,7 +18,10 @@ static struct raft_ioc_status group_status(void)
 	return status;
 }
 
-/* Identifies the membership. The config index also reveals a member that was added and removed. */
+/*
+ * Returns a number that changes with the group's membership. It includes the log index of the
+ * configuration, so it also changes if a member is added and then removed again.
+ */
 static uint64_t membership(void)
 {
 	return group_status().config_index * (RAFTKO_MEMBERS_MAX + 1) + etcd.n_members;
@@ -52,7 +55,10 @@ static struct response report_run(struct call *c)
 	return (struct response){ &import_answer_message, a, f };
 }
 
-/* An older daemon must never meet an import command in the log. */
+/*
+ * Returns an error unless all members use a storage format that supports imports. An older daemon
+ * could not apply an import command.
+ */
 static const struct failure *format_check(struct arena *a)
 {
 	uint64_t id = format_member_below(FORMAT_IMPORT);
@@ -76,7 +82,7 @@ static const struct failure *step_check(struct call *c)
 	const struct import *i = c->request;
 	const struct failure *f = import_check(&etcd.store, i);
 
-	/* An unfinished import pins the format, so a cancel needs no format check. */
+	/* A cancel needs no format check: the format cannot be lowered during an import. */
 	if (f || i->step == IMPORT_CANCEL)
 		return f;
 	if (i->step >= IMPORT_ADD && (int64_t)staged->used >= etcd.quota)
@@ -107,13 +113,13 @@ static void step_run(struct call *c, const struct outcome *o)
 		c->command.import = i;
 		c->command.date = date_ms();
 		c->done = call_acknowledge;
-		/* The importer retries, so that each proposal passes the checks above. */
+		/* Do not retry here. The importer resends the step, which is then checked again. */
 		c->wanted = false;
 		call_write(c);
 	}
 }
 
-/* The checks need the current store, so a barrier comes first. */
+/* Start with a read barrier, because step_run() must check the step against a current store. */
 void serve_import(struct call *c)
 {
 	c->done = step_run;

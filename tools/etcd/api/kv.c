@@ -4,7 +4,10 @@
  */
 #include "api.h"
 
-/* Every replica executes the reads of a transaction that writes, and stalls meanwhile. */
+/*
+ * Limits on the keys that a transaction may read. The limit is lower if the transaction also
+ * writes, because every replica then executes the reads and serves nothing else meanwhile.
+ */
 #define WRITE_COST_MAX	2000000
 #define READ_COST_MAX	20000000
 #define RESPONSE_MAX	(1 << 30)
@@ -114,7 +117,10 @@ static bool branch_is_serializable(const struct list *branch)
 	return true;
 }
 
-/* A transaction with only comparisons is linearizable: nothing in it allows a stale read. */
+/*
+ * Whether @op allows a stale read. Only range requests have the "serializable" flag, so a
+ * transaction with nothing but comparisons is linearizable.
+ */
 static bool is_serializable(const struct op *op)
 {
 	const struct txn *t = op->txn;
@@ -145,7 +151,10 @@ static void serve_op(struct call *c, struct op op)
 		query_begin(c, &read_query, is_serializable(&op));
 }
 
-/* "etcdctl endpoint health" reads this key, and before version 3.5 checks nothing else. */
+/*
+ * Whether this read looks like that of "etcdctl endpoint health", which reads the key "health".
+ * Before version 3.5, etcdctl checks nothing else.
+ */
 static bool is_health_check(const struct call *c)
 {
 	const struct range *r = c->request;
@@ -189,7 +198,7 @@ void serve_txn(struct call *c)
 	serve_op(c, (struct op){ .txn = c->request });
 }
 
-/* The response waits until the memory is free, so that the client's next put has room. */
+/* Responds only after the compacted versions are freed, so that the client's next put has room. */
 static void compaction_done(struct call *c, const struct outcome *o)
 {
 	if (o->failure || store_is_swept(&etcd.store))
@@ -211,7 +220,10 @@ static int64_t hash_cost(struct call *c)
 	return etcd.store.used / BYTES_PER_COST;
 }
 
-/* HashKV has a revision in its request.  Hash has no field, and also covers the leases. */
+/*
+ * Serves two calls. HashKV hashes the keys up to the requested revision. Hash takes no arguments,
+ * and hashes all keys and the leases.
+ */
 static struct response hash_run(struct call *c)
 {
 	bool is_kv = c->stream->route->request == &hash_request_message;

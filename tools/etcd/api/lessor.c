@@ -16,9 +16,10 @@
 static bool expiry_in_flight;
 
 /*
- * Answers a grant or a renewal.  Other nodes may have counted down since the proposal, so the
- * returned TTL is reduced by the whole seconds since then, and GRACE_MS covers the fraction.  A TTL
- * of 0 means that the lease is gone, so the call fails if no second remains.
+ * Answers a lease grant or renewal. Other nodes may have begun to count the TTL down right after
+ * the proposal. So subtract the whole seconds since the proposal from the returned TTL; GRACE_MS
+ * covers the remaining fraction. If no second remains, fail the call, because a TTL of 0 would tell
+ * the client that the lease is gone.
  */
 static void lease_confirm(struct call *c, const struct outcome *o)
 {
@@ -33,7 +34,10 @@ static void lease_confirm(struct call *c, const struct outcome *o)
 	call_respond(c, (struct response){ &lease_answer_message, &a, f });
 }
 
-/* The proposer chooses the id and rounds the TTL, because apply must be deterministic. */
+/*
+ * Choose the lease id and enforce the minimum TTL before proposing the grant, because applying it
+ * must give the same result on every node.
+ */
 void serve_grant(struct call *c)
 {
 	int64_t least = MAX(TTL_MIN, howmany(2 * etcd.log.election_timeout_ms, 1000));
@@ -68,8 +72,9 @@ void serve_keepalive(struct call *c)
 }
 
 /*
- * After a restart, a pause, a partition or lag, this node's deadline may be after the leader's.
- * Only then is the date of the renewal used, which relies on synchronized clocks.
+ * Returns the remaining TTL of a lease. After a restart, a pause, a partition or lag, this node may
+ * have applied the last renewal late, so its deadline may be later than the leader's. Only in that
+ * case, also use the wall-clock time of the renewal, which needs synchronized clocks.
  */
 static int64_t seconds_left(const struct lease *l)
 {
@@ -152,7 +157,7 @@ void lease_clock_turn(void)
 	bool runs;
 
 	last = now_ms;
-	/* A stall may have begun directly after the last commit. */
+	/* Commits may have been stalled ever since the last one, so rewind the clock to it. */
 	if (etcd.stalled)
 		etcd.store.now = etcd.committed_at;
 	if (etcd.log.leader != leader || etcd.stalled || etcd.log_is_full || revision_is_behind())
@@ -165,7 +170,10 @@ void lease_clock_turn(void)
 		leases_doubt();
 }
 
-/* The leader's daemon proposes expiries first.  The others follow, in case that daemon is dead. */
+/*
+ * Returns how long this daemon waits before it proposes that a lease has expired. The leader's
+ * daemon does not wait. The others follow one by one, in case the leader's daemon is dead.
+ */
 static int64_t expiry_delay(void)
 {
 	int64_t rank = 2;
@@ -185,10 +193,16 @@ static void expiry_done(struct call *c, const struct outcome *o)
 		leases_expire();
 }
 
-/* Only the time up to the last commit counts, because renewals may have been stuck since. */
+/*
+ * Proposes the expiry of the leases that are due. Time after the last commit does not count against
+ * a lease, because the group may have been unable to commit its renewal since then.
+ */
 void leases_expire(void)
 {
-	/* The clock's first step after a renewal may include time that passed before it. */
+	/*
+	 * Subtract STEP_MAX, because the first step of the lease clock after a renewal may include
+	 * time that passed before the renewal.
+	 */
 	int64_t now = etcd.committed_at - STEP_MAX - GRACE_MS - expiry_delay();
 	int64_t silence = etcd.store.now - etcd.committed_at;
 	const struct lease *l = tree_first(&etcd.store.deadlines);
@@ -197,7 +211,7 @@ void leases_expire(void)
 	if (expiry_in_flight || !l)
 		return;
 	if (l->until > now) {
-		/* Probe early, to detect a commit stall well before the lease expires. */
+		/* Propose an empty command, to notice stalled commits well before the expiry. */
 		if (silence >= MIN(l->until - now, MAX(SILENCE_MIN, (l->until - now) / 3)))
 			commits_probe(NULL);
 		return;

@@ -20,10 +20,11 @@
 #include "waiter.h"
 
 #define LEASE_TTL	60		/* for a request without a lease, as in etcd */
-#define WITHDRAW_MS	86400000	/* outlasts a partition */
+/* Timeout for deleting the key of a waiter that has left. It is long, to outlast a partition. */
+#define WITHDRAW_MS	86400000
 #define REMEMBERED	256
 
-/* etcd has no status codes for these. */
+/* etcd sends these errors with the gRPC code 2 (Unknown). */
 static const struct failure not_leader = { "election: not leader", 2 };
 static const struct failure no_election = { "election: no leader", 2 };
 static const struct failure expired = { "concurrency: session is expired", 2 };
@@ -41,8 +42,9 @@ struct place {
 };
 
 /*
- * Revisions of recent writes that acquired a lock on this node. No pending delete is conditional on
- * one of them. So, as in etcd, an owner that repeats its request here needs no new revision.
+ * Revisions of recent writes that acquired a lock on this node. If a lock's key still has one of
+ * these revisions, no delete from an abandoned attempt can match it. So an owner that repeats its
+ * lock request here need not rewrite the key, and the revision stays the same, as in etcd.
  */
 static int64_t acquired[REMEMBERED];
 
@@ -177,7 +179,11 @@ static void withdraw(struct bytes key, int64_t revision)
 
 	unchanged.key = arena_copy(&c->memory, key.data, key.len);
 	c->command.op = conditional(&c->memory, unchanged, delete_op(&c->memory, unchanged.key));
-	/* A daemon of the first format does not follow rule 1, so a late delete is risky. */
+	/*
+	 * Keep retrying the delete only if no daemon is limited to storage format 1. Such a daemon
+	 * does not rewrite the key on each lock attempt, so a late delete could release a held
+	 * lock.
+	 */
 	if (format_can_upgrade())
 		c->until = now_ms + WITHDRAW_MS;
 	call_write(c);
@@ -206,7 +212,7 @@ static void place_new(struct stream *s, const struct lock_request *r, const stru
 
 /* --- Lock and Campaign ---------------------------------------------------- */
 
-/* The client left while its write was in flight. */
+/* Cleans up after a client that left while the write of its lock key was in flight. */
 static void entered_too_late(struct call *c, const struct outcome *o)
 {
 	const struct lock_request *r = c->request;

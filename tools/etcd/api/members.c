@@ -65,7 +65,11 @@ static enum reach reach_of(const char *host)
 	return REACH_GLOBAL;
 }
 
-/* 0.0.0.0 takes no IPv6 connections, and a link-local address has a zone only on this machine. */
+/*
+ * Whether @u is a wildcard URL that clients can reach at the host of the member's Raft address.
+ * That fails for 0.0.0.0 with an IPv6 host. It also fails for a link-local host, whose zone
+ * ("%eth0") is valid only on this machine.
+ */
 static bool listens_at_home(const struct url *u)
 {
 	return reach_of(u->host) == REACH_WILDCARD && (*u->host == '[' || *u->home != '[') &&
@@ -94,7 +98,10 @@ static bool is_at_home(const struct url *u)
 	return !strcmp(u->host, u->home);
 }
 
-/* Another machine's loopback URL may be valid if its port is unique, as with containers. */
+/*
+ * Whether another member uses the port of @u. If none does, even a loopback URL of a remote member
+ * may work, as it does with a container's published port.
+ */
 static bool port_is_shared(const struct url *u, const struct list *urls)
 {
 	for (size_t i = 0; i < urls->n; i++) {
@@ -106,7 +113,10 @@ static bool port_is_shared(const struct url *u, const struct list *urls)
 	return u->member->id != etcd.self.id && listeners_have_port(u->port);
 }
 
-/* A URL that several members advertise, as after copying a file, is listed for one of them. */
+/*
+ * Whether to list @u under another member instead. Several members may advertise the same URL, for
+ * example after a configuration file was copied. Only one of them keeps it.
+ */
 static bool belongs_to_another(const struct url *u, const struct list *urls)
 {
 	for (size_t i = 0; i < urls->n; i++) {
@@ -121,7 +131,10 @@ static bool belongs_to_another(const struct url *u, const struct list *urls)
 	return false;
 }
 
-/* @client is the host that the client connects from, and @own_home the @home of this node. */
+/*
+ * Whether @u may lead the client to the wrong member. @client is the host that the client connects
+ * from. @own_home is the host of this node's Raft address.
+ */
 static bool may_mislead(const struct url *u, const struct list *urls, const char *client,
 			const char *own_home)
 {
@@ -175,7 +188,10 @@ static void members_respond(struct call *c, const struct outcome *o)
 	call_respond(c, (struct response){ &member_answer_message, &answer, o->failure });
 }
 
-/* A stuck node cannot complete a barrier, but its clients need the list to find another node. */
+/*
+ * Skip the read barrier if this node cannot apply the log. The barrier would not complete, and
+ * clients need the member list to find another node.
+ */
 void serve_members(struct call *c)
 {
 	const struct member_request *r = c->request;

@@ -247,7 +247,7 @@ static void module_write(struct buffer *b)
 	}
 }
 
-/* Codes that never occurred are listed too, or rate() would miss the first errors. */
+/* Also list gRPC codes with a count of 0, or Prometheus's rate() would miss the first errors. */
 static void methods_write(struct buffer *b)
 {
 	static const char *const codes[GRPC_CODES] = {
@@ -296,7 +296,7 @@ static long open_files(void)
 	struct stat st;
 	DIR *dir;
 
-	/* Since Linux 6.2 the size is the count, which saves a walk over all connections. */
+	/* Since Linux 6.2, st_size is the number of open files, so no directory walk is needed. */
 	if (!stat("/proc/self/fd", &st) && st.st_size)
 		return st.st_size;
 	dir = opendir("/proc/self/fd");

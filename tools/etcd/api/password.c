@@ -14,7 +14,7 @@
 #include "api.h"
 
 #define FILE_MAX	1024
-#define PASSWORD_MIN	16	/* login attempts are not rate-limited */
+#define PASSWORD_MIN	16	/* long, because logins are not rate-limited */
 #define TOKEN_LEN	(2 * crypto_generichash_BYTES)
 
 static const struct failure not_enabled = { "etcdserver: authentication is not enabled", 9 };
@@ -63,7 +63,10 @@ static const char *user_parse(struct bytes text, struct credentials *user)
 	return NULL;
 }
 
-/* From now on clients need the password in this file.  The id of the group must be known. */
+/*
+ * Reads the password file and enables authentication. The group id must already be known, because
+ * the token is derived from it.
+ */
 void password_read(const char *path)
 {
 	FILE *f = fopen(path, "re");

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * service.c - connects the services to the network layer, and gives each its turn.
+ * service.c - connects etcd's services to the network layer and to the event loop.
  */
 #include "api.h"
 
 #define REAP_MS		10		/* polling interval for the exit of a child */
 
 /*
- * A header keeps a revision that is already set.  The term is never 0, because clients compare it,
- * although it is unknown until the first record is applied.
+ * Fills in a response header, but keeps a revision that the caller has set. The term is unknown
+ * until the first record is applied. Report 1 rather than 0 until then, because clients compare
+ * terms.
  */
 static void header_fill(struct arena *a, struct header **h)
 {
@@ -39,7 +40,10 @@ static bool monitoring_serve(struct stream *s, struct bytes path, struct bytes q
 	return true;
 }
 
-/* Compare the text pointers, because routes with has_no_codes copy the failure. */
+/*
+ * Whether @f is the error cannot_apply. Compare the text pointers, because stream_end() may pass a
+ * copy of the struct with a different code.
+ */
 static bool failure_is_stuck(const struct failure *f)
 {
 	return f->text == cannot_apply.text;
@@ -76,7 +80,7 @@ void api_turn(void)
 	calls_propose();
 }
 
-/* How long the next turn can wait if nothing happens, in ms. */
+/* Returns how long the event loop may sleep if no event arrives, in ms. */
 int api_patience(void)
 {
 	if (calls_are_runnable() || watches_are_runnable() || queries_are_runnable() ||

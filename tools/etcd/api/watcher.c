@@ -2,7 +2,8 @@
 /*
  * watcher.c - the Watch service: creating, scheduling and canceling the watches of a stream.
  *
- * An idle watch is only a trigger.  A write in its range queues it on its stream.
+ * An idle watch is not polled. It only registers a callback for its key range (struct trigger). A
+ * write in that range puts the watch on its stream's list of pending watches.
  */
 #include <err.h>
 #include <search.h>
@@ -12,7 +13,7 @@
 
 #include "api.h"
 
-#define ALL_WATCHES	-1		/* as the id in a response */
+#define ALL_WATCHES	-1		/* watch id of a response for no single watch */
 #define RESPONSE_COST	4
 
 TAILQ_HEAD(watcher_list, watcher);
@@ -69,7 +70,10 @@ static struct watcher_list *queue_of(const struct watcher *w)
 	return w->is_pending ? &w->owner->pending : &w->owner->idle;
 }
 
-/* Call after a change of the backlog.  A watch that must scan the history needs no trigger. */
+/*
+ * Moves @w to its stream's idle or pending list. Call this when its number of unsent events has
+ * changed. A watch that must scan the history will find new writes there, so disarm its trigger.
+ */
 static void requeue(struct watcher *w)
 {
 	etcd.count.slow_watchers -= !w->trigger.is_armed;
@@ -83,7 +87,10 @@ static void requeue(struct watcher *w)
 		TAILQ_INSERT_TAIL(queue_of(w), w, of_stream);
 }
 
-/* Clients reassemble fragments per stream, so no other response may come between them. */
+/*
+ * Returns the watch that is partway through a fragmented response, or NULL. Clients reassemble
+ * fragments per stream, so no other response may come between the fragments.
+ */
 static struct watcher *split_watcher(const struct watch_stream *ws)
 {
 	struct watcher *w = TAILQ_FIRST(&ws->pending);
@@ -180,7 +187,7 @@ static void watcher_free(struct watcher *w)
 	free(w);
 }
 
-/* The confirmation has a response of its own: some clients drop events that come with it. */
+/* Creates a watch. The "created" response carries no events, because some clients drop them. */
 static void watch_create(struct watch_stream *ws, struct watch_create c)
 {
 	struct watch_answer answer = { .created = true, .watch_id = ALL_WATCHES };
@@ -282,13 +289,16 @@ static void watcher_advance(struct watcher *w, int64_t *budget)
 	arena_free(&a);
 }
 
-/* Clients resume after a progress notification's revision, so a future watch must get none. */
+/*
+ * Whether a watch starts at a future revision. Such a watch must get no progress notification:
+ * after a reconnect, its client would resume from the notified revision, which is too early.
+ */
 static bool is_future(int64_t start_revision)
 {
 	return start_revision > etcd.store.revision + 1;
 }
 
-/* Call when no watch is pending. */
+/* Call this only when no watch of the stream has unsent events. */
 static void answer_progress_request(struct watch_stream *ws)
 {
 	const struct watcher *w;
@@ -302,7 +312,10 @@ static void answer_progress_request(struct watch_stream *ws)
 	respond(ws->stream, &(struct watch_answer){ .watch_id = ALL_WATCHES });
 }
 
-/* Sends events within the turn's budget.  Returns whether the stream still has a watch. */
+/*
+ * Sends events until this event loop iteration has used up its work budget. Returns whether the
+ * stream still has a watch.
+ */
 static bool watch_stream_turn(struct stream *s)
 {
 	struct watch_stream *ws = s->state;
@@ -326,7 +339,10 @@ void watches_flush(void)
 	TAILQ_FOREACH(ws, &runnable, next) {
 		int64_t budget = stream_congested(ws->stream) ? 0 : COST_PER_TURN;
 
-		/* The first event of each watch is free: they may all watch one key. */
+		/*
+		 * Do not charge the first event of each watch to the budget. A single write may
+		 * have produced an event for every watch.
+		 */
 		while (budget > 0 && !TAILQ_EMPTY(&ws->pending)) {
 			budget += RESPONSE_COST + 1;
 			watcher_advance(TAILQ_FIRST(&ws->pending), &budget);
