@@ -82,7 +82,7 @@ static inline bool bytes_are(struct bytes b, const char *text)
 
 enum side { LEFT, RIGHT };
 
-/* Must be the first member of its item. */
+/* A tree node. It must be the first member of the struct that embeds it. */
 struct node {
 	struct node *child[2], *parent;
 	uint32_t priority;
@@ -119,7 +119,10 @@ void tree_invalidate(void *item);
 /* The time of this event loop turn, from CLOCK_MONOTONIC_RAW. */
 extern int64_t now_ms;
 
-/* @ready may be NULL.  It must not free another source, which may have an event pending. */
+/*
+ * A file descriptor in the event loop. The callback @ready may be NULL. It must not free another
+ * event source, because an event for that source may still be pending.
+ */
 struct event_source {
 	int fd;
 	unsigned int events;

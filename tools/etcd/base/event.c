@@ -29,7 +29,7 @@ void event_watch(struct event_source *source, unsigned int events)
 	source->events = events;
 }
 
-/* A child process may share the file, so close() alone would not end its events. */
+/* Remove the file from epoll first. close() does not do so while a child process has it open. */
 void event_close(struct event_source *source)
 {
 	event_watch(source, 0);
@@ -37,7 +37,7 @@ void event_close(struct event_source *source)
 	source->fd = -1;
 }
 
-/* Unlike now_ms, this includes the time that the current turn has taken. */
+/* Reads the clock. In contrast, now_ms is updated only once per event loop iteration. */
 int64_t exact_ms(void)
 {
 	struct timespec t;

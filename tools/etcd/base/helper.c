@@ -31,7 +31,10 @@ void helper_start(struct event_source *source, const char *name, void (*run)(int
 		is_helper = true;
 		close(pair[0]);
 		prctl(PR_SET_NAME, name);
-		/* A signal to the process group must not cut the daemon's shutdown short. */
+		/*
+		 * Ignore signals to the process group. If a helper died, the daemon would exit
+		 * without finishing its graceful shutdown.
+		 */
 		signal(SIGINT, SIG_IGN);
 		signal(SIGTERM, SIG_IGN);
 		run(pair[1]);
@@ -59,7 +62,10 @@ void helper_send(int socket, const void *data, size_t len)
 		done += transferred(write(socket, (const char *)data + done, len - done));
 }
 
-/* Blocks, so a helper must have its whole message ready before it sends the first byte. */
+/*
+ * Blocks until @len bytes have arrived. To avoid stalling the daemon, a helper process must have
+ * its whole message ready before it sends the first byte.
+ */
 void helper_receive(int socket, void *data, size_t len)
 {
 	size_t done = 0;
@@ -68,7 +74,10 @@ void helper_receive(int socket, void *data, size_t len)
 		done += transferred(read(socket, (char *)data + done, len - done));
 }
 
-/* Like fork().  The child keeps only @fd open, or a closed connection would linger in it. */
+/*
+ * Like fork(), but the child closes all descriptors except stdio and @fd. Otherwise it would hold
+ * client connections open after the daemon has closed them.
+ */
 pid_t fork_with(int fd)
 {
 	pid_t child = fork();

@@ -138,7 +138,10 @@ void buffer_print(struct buffer *b, const char *format, ...)
 	b->end += len;
 }
 
-/* Appends @from to @to, and frees @from.  If @from has enough headroom, only @to is copied. */
+/*
+ * Appends @from to @to, and leaves @from empty. If the bytes of @to fit in front of the data in
+ * @from, they are copied there and @to takes over that memory, which avoids a large copy.
+ */
 void buffer_move(struct buffer *to, struct buffer *from)
 {
 	size_t len = buffer_len(to);
@@ -199,7 +202,10 @@ bool bytes_start(struct bytes *from, const char *with)
 	return true;
 }
 
-/* Splits @from at the first @end: @part gets the head, @from the rest. False without an @end. */
+/*
+ * Splits @from at the first occurrence of the delimiter @end. @part gets the bytes before the
+ * delimiter, and @from keeps those after it. Returns false if there is no delimiter.
+ */
 bool bytes_take(struct bytes *from, const char *end, struct bytes *part)
 {
 	const char *at = memmem(from->data, from->len, end, strlen(end));

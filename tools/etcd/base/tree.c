@@ -32,7 +32,10 @@ void *tree_next(const void *item)
 	return n->parent;
 }
 
-/* All ancestors of a stale node are stale, so repeated changes stop early. */
+/*
+ * Marks the cached subtree summaries of @item and its ancestors as stale. The loop can stop at a
+ * stale node, because the ancestors of that node are already stale.
+ */
 void tree_invalidate(void *item)
 {
 	for (struct node *n = item; n && !n->is_stale; n = n->parent)
