@@ -23,8 +23,8 @@ enum kind {
 
 struct field {
 	const char *name;
-	const struct message *message;	/* of KIND_MESSAGE */
-	const char *const *names;	/* of KIND_ENUM, up to a NULL */
+	const struct message *message;	/* the nested type, for KIND_MESSAGE */
+	const char *const *names;	/* for KIND_ENUM; NULL-terminated */
 	size_t offset;
 	uint16_t number;
 	uint8_t kind;
@@ -267,7 +267,10 @@ struct health_answer {
 	int64_t status;				/* 1: SERVING */
 };
 
-/* An expiry cites the index of the last renewal, and is ignored if there was a later one. */
+/*
+ * A proposal to expire a lease. @seen is the log index of the last renewal that the proposer knew.
+ * The store ignores the proposal if the lease has been renewed since.
+ */
 struct lease_end {
 	int64_t id;
 	uint64_t seen;
@@ -283,14 +286,14 @@ struct part {
 
 #define IMPORT_METHOD	"/raftko.Import/Step"
 
-/* In the order of an import.  IMPORT_PROBE and IMPORT_VERIFY only read. */
+/* The steps of an import from etcd, in order. IMPORT_PROBE and IMPORT_VERIFY change nothing. */
 enum { IMPORT_PROBE, IMPORT_BEGIN, IMPORT_ADD, IMPORT_VERIFY, IMPORT_FINISH, IMPORT_CANCEL };
 
 /**
  * struct import - a step of an import, as a request and as a command
  * @id: random, and the same in all steps
- * @revision: of the source, for IMPORT_BEGIN and IMPORT_FINISH.  With a revision, IMPORT_CANCEL
- *	applies only to the import @id
+ * @revision: the source etcd's revision, for IMPORT_BEGIN and IMPORT_FINISH. If it is set in
+ *	IMPORT_CANCEL, that step cancels only the import @id
  * @membership: set by the daemon; differs after any change of members
  */
 struct import {
@@ -299,7 +302,10 @@ struct import {
 	struct list leases, kvs;		/* struct lease_answer, key_value */
 };
 
-/* IMPORT_PROBE gets the group's state and limits, and IMPORT_VERIFY the last two fields. */
+/*
+ * The response to an import step. IMPORT_VERIFY fills in @keys and @hash. IMPORT_PROBE fills in the
+ * other fields, which give the group's state and limits.
+ */
 struct import_answer {
 	struct header *header;
 	struct bytes group;
@@ -310,12 +316,14 @@ struct import_answer {
 
 /**
  * struct command - an entry of the log
- * @term: term of the last record that the proposer had applied; in a later one it is void
+ * @term: term of the last record that the proposer had applied. The store discards the command
+ *	if its entry has a later term
  * @time: the proposer's estimate of the store's clock, ms
  * @idle: ms since the last record that the proposer had applied
- * @date: of a grant or renewal, in ms since 1970.  Only TimeToLive uses it
+ * @date: wall-clock time of a lease grant or renewal, in ms since 1970. Only TimeToLive uses it
  * @bumps: raise the revision if this is the first command after a restore
- * @restored: with @bumps, the date of that restore in ms since 1970; 0 for the bump of format 2
+ * @restored: with @bumps, the date of that restore in ms since 1970. If it is 0, the new
+ *	revision follows the rule of storage format 2
  *
  * At most one of the other fields is set.
  */
@@ -337,7 +345,7 @@ struct command {
 	struct import *import;
 };
 
-/* A snapshot is a sequence of these.  The last one has @end. */
+/* One item of a snapshot. A snapshot is a sequence of items, and the last item has @end set. */
 struct saved {
 	int64_t revision, compacted, clock;
 	uint64_t term;
@@ -351,8 +359,8 @@ struct saved {
 	int64_t date;
 	struct part *part;
 	struct alarm *alarm;
-	struct import *import;			/* the leases and keys after it are staged */
-	int64_t left_ms;			/* of a staged lease */
+	struct import *import;			/* later leases and keys belong to this import */
+	int64_t left_ms;			/* remaining TTL of a lease being imported */
 };
 
 extern const struct message header_message, key_value_message, range_message,
@@ -369,7 +377,10 @@ extern const struct message header_message, key_value_message, range_message,
 	alarm_message, alarm_answer_message, token_answer_message, import_message,
 	import_answer_message, member_request_message;
 
-/* A struct buffer with a message that is already encoded.  Writing it empties the buffer. */
+/*
+ * A pseudo message type whose value is a struct buffer with bytes that are already encoded. Writing
+ * such a message moves the bytes to the output and empties the buffer.
+ */
 extern const struct message encoded_message;
 
 const char *json_read(struct arena *a, const struct message *m, struct bytes text, void **out);

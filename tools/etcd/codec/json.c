@@ -117,7 +117,10 @@ static bool string_read(struct reader *r, struct bytes *s)
 
 	if (peek(r) != '"')
 		return fail(r, "a string is expected");
-	/* Decoding only shrinks: six bytes of \uXXXX become three, twelve become four. */
+	/*
+	 * The encoded length is enough room for the result. A six-byte \uXXXX decodes to at most
+	 * three bytes, and a twelve-byte surrogate pair to four.
+	 */
 	end = r->at + 1;
 	while (end < r->end && *end != '"')
 		end += *end == '\\' ? 2 : 1;
@@ -152,7 +155,7 @@ static bool string_read(struct reader *r, struct bytes *s)
 	return true;
 }
 
-/* A number, true, false or null as it is written. */
+/* Returns the raw text of an unquoted JSON value: a number, true, false or null. */
 static struct bytes word_read(struct reader *r)
 {
 	struct bytes word;
@@ -472,7 +475,7 @@ static void base64_write(struct buffer *b, struct bytes from)
 	b->end = to - b->data;
 }
 
-/* Numbers and names avoid printf(), which would take most of the time of a large range. */
+/* Format integers and field names by hand: printf() would dominate the time of a large response. */
 static void integer_write(struct buffer *b, uint64_t value, bool is_signed)
 {
 	bool negative = is_signed && (int64_t)value < 0;

@@ -39,7 +39,10 @@ static void tag_write(struct buffer *b, const struct field *f, unsigned int wire
 	b->end += n + varint_encode(to + n, value);
 }
 
-/* Encodes in place after one byte for the length, and moves the message if it needs more. */
+/*
+ * Writes a nested message, whose length is not known in advance. Reserve one byte for the length
+ * and encode the message after it. If the length needs more bytes, shift the message.
+ */
 static void nested_write(struct buffer *b, const struct field *f, const void *from)
 {
 	char prefix[VARINT_MAX], *message;
@@ -219,7 +222,10 @@ void *proto_read(struct arena *a, const struct message *m, struct bytes data)
 	return message_read(&(struct reader){ a }, m, data, 0);
 }
 
-/* Also reports unknown fields: ignoring one in a command or snapshot makes replicas diverge. */
+/*
+ * Like proto_read(), but also reports unknown fields. A replica that ignored a field of a command
+ * or a snapshot would diverge from the replicas that know the field.
+ */
 void *proto_read_stored(struct arena *a, const struct message *m, struct bytes data,
 			bool *has_unknown)
 {
