@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * changes.c - failing the import if a client of etcd still runs.
+ * changes.c - aborting the import if clients are still using the source etcd.
  *
- * A client shows itself by a write or a renewal.  It may do either rarely, so etcd is observed for
- * a minimum time, however short the copy is.
+ * The importer detects a client by its writes or its lease renewals. Both may be rare, so the
+ * importer observes etcd for a minimum time, even if the copy finishes sooner.
  *
- * Two things happen without a client.  Leases expire: in Kubernetes, about one a minute for an
- * hour.  The copy then drops the lease as well.  And a new leader of etcd renews all leases.
+ * Two kinds of change happen without any client, and do not abort the import. First, leases expire,
+ * and the importer then drops them from the copy too. After Kubernetes has stopped, about one lease
+ * expires per minute for an hour. Second, a newly elected etcd leader renews all leases.
  */
 #include <err.h>
 #include <stdlib.h>
@@ -19,12 +20,18 @@
 #define EXTENSIONS_MAX	2		/* how often elections may extend the observation */
 #define SKEW_MS		250		/* allowed clock skew, plus 0.1% of the elapsed time */
 
-/* etcd's Go client renews the default lease of a session every 20 seconds. */
+/*
+ * Minimum time to observe the source etcd for active clients. It exceeds the 20 seconds after which
+ * etcd's Go client renews the default lease of a session.
+ */
 int64_t observation_ms = 25000;
 
 /* --- Leases --------------------------------------------------------------- */
 
-/* etcd answers from its local state, so a linearizable read must come first. */
+/*
+ * Lists etcd's leases. etcd answers from its local state, which may be stale, so the caller must do
+ * a linearizable read first.
+ */
 static struct list leases_list(struct source *s, struct arena *a)
 {
 	static const struct rpc rpc = {
@@ -34,7 +41,10 @@ static struct list leases_list(struct source *s, struct arena *a)
 	return ((struct leases_answer *)remote_call(s->remote, &rpc, NULL, a))->leases;
 }
 
-/* Returns the current revision.  An election hides renewals, so the observation starts again. */
+/*
+ * Returns etcd's current revision, and checks for a new term. A new etcd leader renews all leases,
+ * which hides any renewals by clients. So the observation of the leases must then start again.
+ */
 static int64_t header_read(struct source *s)
 {
 	struct header now = source_header(s);
@@ -48,7 +58,10 @@ static int64_t header_read(struct source *s)
 	return now.revision;
 }
 
-/* etcd rounds the remaining time down to seconds, and exceeds the TTL only after an election. */
+/*
+ * Exits if a client has renewed the lease. @left is the remaining time that etcd reports, rounded
+ * down to seconds. It exceeds the granted TTL only after an etcd election.
+ */
 static void renewal_check(struct source *s, struct source_lease *l, int64_t left)
 {
 	int64_t skew = SKEW_MS + (clock_ms() - s->began_ms) / 1000;
@@ -125,7 +138,10 @@ static void event_check(struct source *s, const struct event *e)
 	s->checked = e->kv->mod_revision;
 }
 
-/* Checks the revisions up to @newest.  Returns false if etcd has compacted one of them. */
+/*
+ * Exits if a client has changed a key in any revision up to @newest. Returns false if etcd has
+ * compacted a revision before it could be checked.
+ */
 bool changes_check(struct source *s, int64_t newest)
 {
 	static const struct rpc rpc = {
@@ -164,7 +180,10 @@ bool changes_check(struct source *s, int64_t newest)
 
 /* --- The observation ------------------------------------------------------ */
 
-/* Read the leases before the revision, so that a lease that expires in between leaves no keys. */
+/*
+ * Starts observing etcd. List the leases first, and then choose the revision to copy. In the
+ * opposite order, a lease could expire in between, and the copy would have keys without a lease.
+ */
 void changes_begin(struct source *s)
 {
 	struct arena a = {};
@@ -182,9 +201,10 @@ void changes_begin(struct source *s)
 }
 
 /*
- * Continues at the current revision after a compaction.  The expiry of a lease with keys takes one
- * revision, so expiries must account for all revisions that were not checked.  The next scan also
- * finds any put among them.
+ * Moves on to etcd's current revision after etcd has compacted its history. The unchecked revisions
+ * can no longer be read, so count them instead. Each expiry of a lease with keys takes one
+ * revision; any further revision must be a client's write. The next scan of the keys also detects
+ * any put in the unchecked revisions.
  */
 void changes_resume(struct source *s)
 {

@@ -132,7 +132,7 @@ void channel_open(struct channel *c, BIO *bio)
 	nghttp2_session_callbacks_del(callbacks);
 }
 
-/* Keeps the status of the last call. */
+/* Closes the connection. The status of the last call remains in @c->code and @c->error. */
 void channel_close(struct channel *c)
 {
 	nghttp2_session_del(c->session);
@@ -187,7 +187,10 @@ void *channel_next(struct channel *c, const struct rpc *rpc, struct arena *a)
 		return NULL;
 	message = arena_copy(a, buffer_bytes(&c->in).data + PREFIX_BYTES, len);
 	buffer_take(&c->in, PREFIX_BYTES + len);
-	/* A call that is left open must be reset, and servers limit the rate of resets. */
+	/*
+	 * Wait for the server to end a unary call. Otherwise the next call would have to reset the
+	 * HTTP/2 stream, and servers limit the rate of resets.
+	 */
 	if (!rpc->is_stream)
 		input_wait(c, 1);
 	return proto_read(a, rpc->response, message) ?:
@@ -225,7 +228,7 @@ void *channel_call(struct channel *c, const struct rpc *rpc, const void *request
 	c->stream = nghttp2_submit_request(c->session, NULL, fields, ARRAY_SIZE(fields) - !c->token,
 					   &body, NULL);
 	c->has_ended = c->stream < 0;
-	/* The server's status replaces this one. */
+	/* Set a default error. If the server sends a status, that status overwrites it. */
 	call_fail(c, GRPC_UNAVAILABLE, "it ended the call without a response");
 	return channel_next(c, rpc, a);
 }

@@ -30,7 +30,10 @@ static struct source source;
 static struct remote *destination;
 static const char *_Atomic advice;	/* printed if the program exits now, or NULL */
 
-/* One attempt, at one revision of the source.  @bytes and @hash come from the first pass. */
+/*
+ * The state of one attempt to copy the source etcd at a fixed revision. The first pass over the
+ * keys computes @bytes and @hash.
+ */
 static struct attempt {
 	int64_t id, measured, sent, bytes;
 	uint32_t hash;
@@ -57,7 +60,7 @@ static void signal_catch(int signo)
 		signal(signo, SIG_IGN);
 }
 
-/* The response is valid until the next step. */
+/* Sends one import step to the destination. The response is valid until the next call. */
 static const struct import_answer *step(struct import request)
 {
 	static const struct rpc rpc = { IMPORT_METHOD, &import_message, &import_answer_message };
@@ -74,7 +77,7 @@ static const struct import_answer *step(struct import request)
 	if (c->code == GRPC_UNIMPLEMENTED)
 		errx(1, "the destination %s is etcd, or an older raft-etcd: %s", c->endpoint->url,
 		     "--endpoints names the source; all members need this version");
-	/* The group is not waiting for this import. */
+	/* This import does not block the group, so do not advise repeating or canceling it. */
 	if (c->code == GRPC_ABORTED ||
 	    (c->code == GRPC_FAILED_PRECONDITION && request.step == IMPORT_BEGIN))
 		advice = NULL;
@@ -196,7 +199,10 @@ static _Noreturn void refuse(bool was_importing)
 static bool copy(bool was_importing)
 {
 	attempt = (struct attempt){ .hash = HASH_EMPTY };
-	/* Close the group to clients first, in case the first pass is interrupted. */
+	/*
+	 * Make the destination refuse clients before the source is scanned. If the scan is
+	 * interrupted, clients then cannot mistake the empty store for the copy.
+	 */
 	advice = unfinished;
 	step((struct import){ IMPORT_BEGIN, .revision = source.revision });
 	if (!source_scan(&source, page_measure))
@@ -223,14 +229,18 @@ void import_run(struct remote *from, struct remote *to)
 	signal_catch(SIGTERM);
 	was_importing = step((struct import){ IMPORT_PROBE })->is_importing;
 	changes_begin(&source);
-	/* Two groups may share an id, but the destination is known to be empty. */
+	/*
+	 * Equal cluster ids alone prove nothing, because two groups may share an id. The
+	 * destination is empty, so a source that has keys must be a different cluster.
+	 */
 	if (from->cluster_id == to->cluster_id && !source.n_keys)
 		errx(1, "the source and the destination are the same: give etcd's --endpoints");
 	has_users = source_has_users(&source);
 	while (!copy(was_importing)) {
 		changes_resume(&source);
 		/*
-		 * An empty step fails if another import has taken over; do not override that one.
+		 * Send an empty step, which fails if another import has replaced this one. The next
+		 * attempt would otherwise discard that other import.
 		 */
 		step((struct import){ IMPORT_ADD });
 		fputs("Leases have expired, and the source was compacted: copying again\n", stderr);

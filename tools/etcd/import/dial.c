@@ -39,7 +39,7 @@ static void tls_prepare(struct remote *r)
 		errx(1, "TLS: %s", io_error());
 	SSL_CTX_set_min_proto_version(r->tls, TLS1_2_VERSION);
 	SSL_CTX_set_verify(r->tls, r->skips_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, NULL);
-	/* Go trusts any certificate in the CA file, not only a root. */
+	/* Like etcdctl, trust any certificate in the CA file, even if it is not a root. */
 	X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(r->tls), X509_V_FLAG_PARTIAL_CHAIN);
 	if (!r->cacert)
 		SSL_CTX_set_default_verify_paths(r->tls);
@@ -77,7 +77,7 @@ static struct endpoint *endpoint_parse(struct remote *r, const char *url)
 	return e;
 }
 
-/* The TLS options of @r must be set. */
+/* Parses a comma-separated list of endpoints. The caller must set the TLS options of @r first. */
 void endpoints_parse(struct remote *r, const char *text)
 {
 	char *rest = arena_print(&r->memory, "%s", text);

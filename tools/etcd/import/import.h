@@ -48,11 +48,11 @@ struct channel {
 
 /**
  * struct remote - the source or the destination, with etcdctl's options
- * @role: its name in messages
- * @prefix: of its options
- * @wants_tls: for endpoints without a scheme
+ * @role: "the source" or "the destination", for messages
+ * @prefix: prefix of its command-line options: "" or "dest-"
+ * @wants_tls: use TLS for endpoints without a scheme
  * @current: index in @endpoints
- * @cluster_id: of its first response
+ * @cluster_id: the cluster id in the first response
  */
 struct remote {
 	const char *role, *prefix;
@@ -78,7 +78,7 @@ struct rpc {
  * @ttl: as granted, or 0 once it has expired
  * @deadline_ms: it cannot expire before this time of clock_ms()
  * @latest_ms: it expires before this time, unless a client or an election renews it
- * @has_keys: a scan has found one
+ * @has_keys: a scan has found a key with this lease
  * @has_lost_keys: one of its keys was deleted after the deadline
  */
 struct source_lease {
@@ -89,15 +89,15 @@ struct source_lease {
 /**
  * struct source - etcd
  * @origin: its revision when the import began
- * @revision: at which the keys are read; @origin, unless that was compacted
+ * @revision: the revision at which the keys are read; @origin, unless etcd has compacted it
  * @checked: the revisions after @origin, up to this one, were expiries of leases
  * @leases: sorted by id
  * @is_scanned: a scan has been completed
  * @term: etcd's Raft term, which was read before each lease's @latest_ms
- * @is_new_term: @until_ms does not allow for that term yet
+ * @is_new_term: the term has changed, and @until_ms has not been extended yet
  * @extensions: how often the term has changed
  * @began_ms: start of the observation
- * @until_ms: its earliest end
+ * @until_ms: earliest end of the observation
  */
 struct source {
 	struct remote *remote;

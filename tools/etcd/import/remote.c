@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * remote.c - calls to a cluster.  They outlast an election, an expired token, or the loss of one of
- * several endpoints, so each request must be safe to repeat.
+ * remote.c - gRPC calls to the source or the destination of an import.
+ *
+ * A call is retried after an election, an expired token, or the loss of one of several endpoints.
+ * So each request must be safe to repeat.
  */
 #include <err.h>
 #include <stdlib.h>

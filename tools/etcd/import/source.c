@@ -93,7 +93,7 @@ bool source_is_compacted(struct source *s, int64_t revision)
 	return failed;
 }
 
-/* Chooses the current revision for the scans. */
+/* Records etcd's current revision as the revision at which source_scan() reads the keys. */
 void source_pin(struct source *s)
 {
 	struct range all = { key_nul, key_nul, .count_only = true };
@@ -109,7 +109,7 @@ void source_pin(struct source *s)
 
 /* --- Keys and users ------------------------------------------------------- */
 
-/* Returns NULL after a compaction. */
+/* Reads one page of keys. Returns NULL if etcd has compacted a revision that the import needs. */
 static const struct range_answer *page_read(struct source *s, struct range *page, struct arena *a)
 {
 	const struct range_answer *answer;
@@ -185,7 +185,11 @@ FIELDS(user_list) = {
 
 static TABLE(user_list, user_list);
 
-/* A user who is known by a certificate has no token, and may lack the right to list the users. */
+/*
+ * Whether the source etcd has user accounts. A login token proves that it has. So does "permission
+ * denied": a user who is authenticated by a certificate has no token, and may not be allowed to
+ * list the users.
+ */
 bool source_has_users(struct source *s)
 {
 	static const struct rpc rpc = {
