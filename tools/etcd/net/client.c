@@ -25,7 +25,10 @@
 #define BACKLOG_STREAMING	(64 << 20)
 #define OVERFLOW_MAX		(64 << 20)
 #define BUFFERED_MAX		(256 << 20)
-/* A single huge response must not block all other clients while it is being read. */
+/*
+ * One client counts toward BUFFERED_MAX with at most this many bytes. Otherwise a single huge
+ * response would block all other clients while it is being read.
+ */
 #define CHARGE_MAX		(BUFFERED_MAX / 4)
 #define STALLED_MS		2000
 #define EXHAUSTED_MS		5000
@@ -46,7 +49,7 @@ static struct client_list clients = TAILQ_HEAD_INITIALIZER(clients);
 static struct client_list run_queue = TAILQ_HEAD_INITIALIZER(run_queue);
 static int64_t exhausted_since;		/* when the buffers reached BUFFERED_MAX, or 0 */
 
-/* Schedules the input and output of @c for the next turn. */
+/* Schedules the input and output of @c for the next run of clients_turn(). */
 void client_wake(struct client *c)
 {
 	if (!c->scheduled)
@@ -122,7 +125,7 @@ static struct stream *client_resumable(const struct client *c)
 	return backlog_resumable(c, &c->backlog[0]) ?: backlog_resumable(c, &c->backlog[1]);
 }
 
-/* Updates the share of @c in the total of all buffers. */
+/* Recomputes how many bytes @c contributes to the total that is buffered for all clients. */
 static void client_charge(struct client *c)
 {
 	size_t bytes = buffer_len(&c->in) + c->partial + buffer_len(&c->out) +
@@ -135,7 +138,10 @@ static void client_charge(struct client *c)
 		exhausted_since = now_ms;
 }
 
-/* Whether the next response must wait for clients to read.  If so, @s is woken afterwards. */
+/*
+ * Whether @s must delay its next response because too much output is unsent. If so, @s is woken
+ * when the congestion ends.
+ */
 bool stream_congested(struct stream *s)
 {
 	struct backlog *b = backlog_of(s);
@@ -245,12 +251,15 @@ static void client_write(struct client *c)
 	c->active_at = now_ms;
 	server_count.sent += n;
 	buffer_take(&c->out, n);
-	/* A pipelined request may have waited for room. */
+	/* A pipelined HTTP/1.1 request may have been waiting for room in the output buffer. */
 	if (c->by->is_serial && buffer_len(&c->in))
 		client_wake(c);
 }
 
-/* Closing with unread input would reset the connection before the client has read the response. */
+/*
+ * Shuts down only the sending side, and gives the client time to close. Closing a socket with
+ * unread input would reset the connection before the client has read the response.
+ */
 static void client_linger(struct client *c)
 {
 	if (c->tls)
@@ -264,7 +273,10 @@ static void client_linger(struct client *c)
 static void client_flush(struct client *c)
 {
 	bool more = c->by && c->by->flush(c);
-	/* A backlog drains only if the client's window updates are read. */
+	/*
+	 * Keep reading while unary responses are queued, even if too many requests are pending. The
+	 * responses cannot be sent until the client's HTTP/2 window updates have been read.
+	 */
 	bool reads = c->waiting < WAITING_MAX || c->backlog[0].bytes;
 
 	if (buffer_len(&c->out))
@@ -329,7 +341,10 @@ static void client_free(struct client *c)
 	free(c);
 }
 
-/* A stream that wakes itself continues in the next turn, after the other clients. */
+/*
+ * Runs the woken streams of @c. A stream that wakes itself again has to wait until the other
+ * clients have been served.
+ */
 static void client_run_streams(struct client *c)
 {
 	struct stream_list batch = TAILQ_HEAD_INITIALIZER(batch);
@@ -378,8 +393,9 @@ bool clients_turn(void)
 }
 
 /*
- * Once a second: timeouts, and a turn for each stream's timers.  Streams outlast an election, so
- * the lack of a leader counts only once the node is @leaderless for longer.
+ * Runs once a second to enforce timeouts and to let each stream check its timers. Streams should
+ * survive a normal election. So the error "no leader" ends a stream only if @leaderless is set,
+ * which means that there has been no leader for several election timeouts.
  */
 void clients_tick(bool leaderless)
 {
@@ -403,7 +419,10 @@ void clients_tick(bool leaderless)
 	}
 }
 
-/* Frees the descriptors that are reserved for refusals. */
+/*
+ * Closes the connections above the connection limit, which were accepted only to be sent an error.
+ * This frees their descriptors for new connections.
+ */
 void clients_evict_over_limit(void)
 {
 	struct client *c;
@@ -428,7 +447,10 @@ void clients_drain(void)
 	}
 }
 
-/* Watches, keep-alives and waiting locks do not count: their clients resume them elsewhere. */
+/*
+ * Whether the shutdown must still wait for @c. It does not wait for watches, keep-alives or lock
+ * waiters, because clients resume those on another node.
+ */
 static bool client_is_busy(const struct client *c)
 {
 	const struct stream *s;

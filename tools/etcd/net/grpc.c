@@ -102,7 +102,7 @@ static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size
 	return status_submit(session, id, s) ? NGHTTP2_ERR_CALLBACK_FAILURE : (ssize_t)n;
 }
 
-/* Sends the @len new bytes of @s->body, after the headers if they are the first. */
+/* Sends the @len new bytes of @s->body. The first call also sends the response headers. */
 static void body_submit(struct stream *s, const char *status, const char *type, size_t len)
 {
 	const nghttp2_nv head[] = { METADATA(":status", status), METADATA("content-type", type) };
@@ -223,7 +223,10 @@ static void path_read(struct stream *s, struct bytes path)
 		};
 }
 
-/* The content type may come last, so these headers are kept until the request proves to be gRPC. */
+/*
+ * Records a header for http_serve(), in case the request is not gRPC. That is not known yet,
+ * because the content type may be the last header.
+ */
 static void plain_header(struct http_head *h, struct bytes name, struct bytes value)
 {
 	if (value.len > HEADER_MAX)
@@ -402,7 +405,7 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, v
 
 	if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code)
 		goaway_log(user, &frame->goaway);
-	/* After the status, the client need not send the rest of its request. */
+	/* The final status has been sent. Tell the client to stop sending its request. */
 	if (frame->hd.type == NGHTTP2_HEADERS && frame->hd.flags & NGHTTP2_FLAG_END_STREAM &&
 	    !nghttp2_session_get_stream_remote_close(session, id))
 		return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
@@ -454,7 +457,10 @@ static nghttp2_session *session_new(struct client *c)
 	return session;
 }
 
-/* The size of the first frame, or 0 while it is incomplete.  nghttp2 refuses an oversized one. */
+/*
+ * Returns the size of the first HTTP/2 frame in @in, or 0 while that frame is incomplete. For an
+ * oversized frame, returns all of the input at once, so that nghttp2 rejects it.
+ */
 static size_t frame_size(struct bytes in)
 {
 	size_t len;
@@ -468,8 +474,9 @@ static size_t frame_size(struct bytes in)
 }
 
 /*
- * gRPC's C library may reset a stream that it has not begun, if the call ends very early.  HTTP/2
- * forbids that, and nghttp2 would end the connection with all of its watches.  etcd ignores it.
+ * Detects a reset of a stream that was never opened. gRPC's C library may send one if a call ends
+ * very early. HTTP/2 forbids that, and nghttp2 would close the connection with all of its watches.
+ * So the caller drops the frame, as etcd does.
  */
 static bool resets_idle_stream(nghttp2_session *session, const char *frame)
 {
@@ -479,7 +486,10 @@ static bool resets_idle_stream(nghttp2_session *session, const char *frame)
 	       id > nghttp2_session_get_last_proc_stream_id(session);
 }
 
-/* gRPC's Go library closes with a GOAWAY that has an invalid stream id.  etcd ignores it. */
+/*
+ * Detects a GOAWAY frame, which the caller drops. When gRPC's Go library closes a connection, it
+ * sends a GOAWAY with an invalid stream id, and etcd ignores that frame.
+ */
 static bool is_goaway(const char *frame)
 {
 	return frame[3] == NGHTTP2_GOAWAY && be32_at(frame) >> 8 <= FRAME_MAX;

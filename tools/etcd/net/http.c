@@ -70,7 +70,7 @@ static const char *reason(int status)
 	}
 }
 
-/* The first byte of the body tells JSON and metrics from plain text. */
+/* Infers the content type from the first byte: '{' is JSON, and '#' is Prometheus metrics. */
 const char *http_content_type(struct bytes body)
 {
 	if (body.len && *body.data == '{')
@@ -172,7 +172,11 @@ static void http_send(struct stream *s, const struct message *m, const void *fro
 	stream_backlog_add(s, 0);
 }
 
-/* Patroni fails over only if it gets no response. Closing HTTP/2 would abort other calls. */
+/*
+ * Whether to close the connection instead of reporting that this node cannot apply the log. Patroni
+ * tries another node only if it gets no response at all. An HTTP/2 connection stays open, because
+ * closing it would abort other calls.
+ */
 static bool should_hang_up(const struct stream *s, const struct failure *f)
 {
 	return service.is_stuck(f) && s->client->by->is_serial && s->route->need >= NEED_READS;
@@ -299,14 +303,14 @@ void http_serve(struct stream *s, const struct http_head *h, struct bytes body)
 
 	if (!query.len || !bytes_take(&query, "?", &path))
 		query.len = 0;
-	/* The target may be a whole URL, whose host then replaces the header. */
+	/* The request target may be an absolute URL. Its host then overrides the Host header. */
 	if ((bytes_start(&path, "http://") || bytes_start(&path, "https://")) &&
 	    bytes_take(&path, "/", &host))
 		path = (struct bytes){ path.data - 1, path.len + 1 };
 	is_call = !s->client->metrics_only && api_prefix_take(&path);
 	if (h->has_origin)
 		stream_refuse(s, 403, "no web page may use this: the request has an Origin");
-	/* DNS rebinding cannot get past TLS or a password, so those need no host check. */
+	/* The host check prevents DNS rebinding. With TLS or a password, it is not needed. */
 	else if (is_call && !s->client->tls && !s->denied && !host_is_own(host))
 		stream_refuse(s, 403, "the request is for another host: name it in --advertise");
 	else if (is_call)
@@ -359,7 +363,7 @@ static int on_target(parser_t *p, const char *data, size_t len)
 	return 0;
 }
 
-/* The two header callbacks also get trailers, and ignore them. */
+/* The parser also passes HTTP trailers to the two header callbacks, which ignore them. */
 static int on_header_name(parser_t *p, const char *data, size_t len)
 {
 	struct request *r = request_of(p);

@@ -21,7 +21,8 @@
 
 #define LISTENERS_MAX	32
 #define FILES_RESERVED	128
-#define OVER_LIMIT_MAX	48		/* part of FILES_RESERVED */
+/* Connections that are accepted above the limit. Their descriptors come out of FILES_RESERVED. */
+#define OVER_LIMIT_MAX	48
 #define OVER_LIMIT_MS	2000
 #define ACCEPT_BATCH	16
 
@@ -254,7 +255,10 @@ static bool is_loopback(const struct listener *l)
 	return IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr);
 }
 
-/* Logs the access control: clients would not notice a password that was omitted by mistake. */
+/*
+ * Logs how the listener is protected. If the operator has forgotten --password-file, clients still
+ * work, so they would not reveal the mistake.
+ */
 static void protection_log(const struct listener *l)
 {
 	bool password = !l->metrics_only && service.check_token((struct bytes){});

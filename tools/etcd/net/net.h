@@ -34,7 +34,7 @@ struct stream;
 LIST_HEAD(stream_calls, call);
 TAILQ_HEAD(stream_list, stream);
 
-/* What a client needs of this node.  Each value includes those before it. */
+/* The conditions that this node must meet to serve a request. Each includes the earlier ones. */
 enum need {
 	NEED_NOTHING,
 	NEED_STORE,		/* the node is a member, and has caught up once */
@@ -49,10 +49,10 @@ enum need {
  * struct route - a call of etcd's API
  * @path: JSON path after the version prefix; empty for a gRPC-only call
  * @method: gRPC method name
- * @need: it is refused if the node cannot meet this need
+ * @need: the condition that the node must meet, or else the call is refused
  * @has_many: a streaming call, with several requests or responses
  * @has_no_codes: all its failures have the code 2 (Unknown), as in etcd
- * @is_open: it needs no password: clients ask for it before they have a token
+ * @is_open: the call needs no password, because clients make it before they have a token
  */
 struct route {
 	const char *path, *method;
@@ -65,7 +65,7 @@ struct route {
 /**
  * struct service - the API that the connections serve
  * @route: finds a call by its gRPC method or JSON path, or returns NULL
- * @elsewhere: returns the alternative to an unsupported call, or NULL
+ * @elsewhere: returns the error message for a known but unsupported call, or NULL
  * @check_token: returns NULL if the token grants access, or the error for the client
  * @admit: returns why a new stream that needs a leader is refused, or NULL
  * @dismiss: returns why an open stream should continue on another node, or NULL
@@ -97,7 +97,7 @@ struct service {
 /**
  * struct stream_ops - the work of a stream that outlasts its requests
  * @turn: optional; continues a woken stream.  Returns whether more responses can come
- * @release: optional; is called before the stream is freed
+ * @release: optional; called before the stream is freed
  * @resumes_elsewhere: the client can continue on another node, so a shutdown does not wait
  */
 struct stream_ops {
@@ -135,7 +135,7 @@ struct protocol {
 	bool is_serial;
 };
 
-/* The headers that matter in a request for JSON or a page. */
+/* The HTTP headers that http_serve() needs for a JSON call or for a page such as /health. */
 struct http_head {
 	struct buffer target, host, token;
 	bool is_post, is_head, has_origin, needs_leader;
@@ -143,7 +143,7 @@ struct http_head {
 
 /**
  * struct backlog - responses that wait for HTTP/2 flow control
- * @bytes: in the @body of all streams
+ * @bytes: total size of the @body buffers of the streams
  * @overflow: bytes added in spite of congestion, because a write's response cannot wait
  * @blocked: streams to resume when the congestion ends
  */
@@ -160,10 +160,11 @@ struct backlog {
  * @by: the protocol; NULL until it is detected
  * @session: the protocol's state
  * @woken: streams that need a call of stream_turn()
- * @backlog: of unary and of streaming calls, so that unread watches do not block reads
+ * @backlog: unsent responses of unary calls [0] and of streaming calls [1]. They are counted
+ *	separately, so that unread watch events do not block reads
  * @waiting: bytes of requests that wait for the log
  * @partial: bytes of incomplete requests
- * @charged: its share of the limit on all buffers
+ * @charged: bytes that it contributes to server_count.buffered
  * @active_at: when it last sent or accepted a byte
  * @deadline: when it is closed in any case, or 0
  * @metrics_only: it came through --listen-metrics-urls
@@ -194,12 +195,13 @@ struct client {
 /**
  * struct stream - an RPC
  * @queue: the client's @woken, a list of blocked streams, or NULL
- * @by: encodes its messages.  JSON on HTTP/2 has by_http, unlike its client
+ * @by: the protocol that encodes its messages. For JSON over HTTP/2 this is by_http, although
+ *	the connection uses by_grpc
  * @route: the method; NULL if it is unknown
  * @denied: why its token is refused, or NULL
  * @calls: requests that wait for the log
- * @ops: of the service that keeps state in it, or NULL
- * @state: belongs to @ops
+ * @ops: callbacks of the service that keeps state in this stream, or NULL
+ * @state: private data of @ops
  * @out: its unsent responses
  * @until: the client's deadline, or 0
  * @method: its metrics, until it has ended

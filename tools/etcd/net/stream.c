@@ -62,7 +62,10 @@ void stream_encode(const struct stream *s, struct arena *a, const struct message
 	s->by->write(out, m, message);
 }
 
-/* Completes the header and sends a response.  @a is needed only if the header is NULL. */
+/*
+ * Fills in the response header and sends @message. If @message has no header yet, one is allocated
+ * from @a. Otherwise @a may be NULL.
+ */
 void stream_answer(struct stream *s, struct arena *a, const struct message *m, void *message)
 {
 	if (s->ended)

@@ -92,7 +92,10 @@ static const char *key_load(struct config *config, BIO *in)
 	return matches ? NULL : "the key does not match the certificate of --cert-file";
 }
 
-/* As in etcd, a CRL is only a deny list.  OpenSSL would refuse all clients once it has expired. */
+/*
+ * Treat a CRL as a plain deny list, as etcd does. OpenSSL's own CRL check would refuse all clients
+ * once the CRL has expired.
+ */
 static int revocation_check(int valid, X509_STORE_CTX *chain)
 {
 	X509 *cert = X509_STORE_CTX_get_current_cert(chain);
@@ -108,7 +111,10 @@ static int revocation_check(int valid, X509_STORE_CTX *chain)
 	return valid;
 }
 
-/* Like etcd, check only the extended key usage. OpenSSL sets all bits if it is absent. */
+/*
+ * Like etcd, judge a certificate's purpose only by its extended key usage. If the certificate lacks
+ * that extension, OpenSSL reports every usage as allowed.
+ */
 static int certificate_check(int valid, X509_STORE_CTX *chain)
 {
 	X509 *cert = X509_STORE_CTX_get_current_cert(chain);
@@ -174,7 +180,7 @@ static const struct {
 	[TLS_CRL] = { "--client-crl-file", crls_load },
 };
 
-/* A proxy that offers both protocols needs h2 to pass gRPC on. */
+/* Prefer HTTP/2: a proxy that also offers HTTP/1.1 can forward gRPC only over HTTP/2. */
 static int alpn_select(SSL *ssl, const unsigned char **out, unsigned char *out_len,
 		       const unsigned char *offered, unsigned int len, void *arg)
 {
@@ -188,7 +194,10 @@ static int alpn_select(SSL *ssl, const unsigned char **out, unsigned char *out_l
 	return SSL_TLSEXT_ERR_OK;
 }
 
-/* etcd uses IANA's names, but also accepts those of ChaCha20 without the hash. */
+/*
+ * Translates --cipher-suites from IANA names to OpenSSL names. As in etcd, the name of a ChaCha20
+ * suite may omit the suffix "_SHA256".
+ */
 static void cipher_suites_set(SSL_CTX *context)
 {
 	struct arena memory = {};
@@ -398,7 +407,10 @@ static void io_stopped(struct client *c)
 		client_abort(c, NULL);
 }
 
-/* Reads only whole records, because epoll does not see data that stays inside OpenSSL. */
+/*
+ * Reads only while @to has room for a whole TLS record. The rest of a partly read record would stay
+ * inside OpenSSL, where epoll cannot see it.
+ */
 size_t tls_read(struct client *c, char *to, size_t room)
 {
 	size_t n, done = 0;
