@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * calls.c - the requests that wait for the log, from the proposal to the answer.
+ * calls.c - the requests that wait for the log, from the proposal to the response.
  *
- * A write is answered only after it was applied here, and proposed again only if it was void, that
- * is, discarded as stale (see store/apply.c).
+ * A write is answered only after this node has applied it. It is proposed again only if the store
+ * has discarded it as stale, or "void" (see store/apply.c).
  *
- * While no leader is known, writes wait here and not in the library.  They get their term and time
- * when they leave, and would otherwise be void on arrival.
+ * A command is stamped with the current term and time when it is passed to libraftko. So while no
+ * leader is known, writes wait in this file's queues. If they waited in libraftko, their stamps
+ * would be stale by the time they were applied.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,21 +17,24 @@
 
 #include "replica.h"
 
-#define LAG_MS		500		/* a slower barrier shows that entries arrive late */
+/* A read barrier that takes this long shows that this node receives entries late. */
+#define LAG_MS		500
 #define PART_BYTES	(128 << 10)
 /* etcd's limit on a request, and room for the other fields of a command. */
 #define COMMAND_MAX	(LIMIT_REQUEST + 32)
 
-static CALL_LIST(held);			/* not served until the revision is bumped */
+/* Calls that wait until the revision has been raised, for example after a restore. */
+static CALL_LIST(held);
 static CALL_LIST(ready);		/* to be proposed */
-static CALL_LIST(bulk);			/* writes of keys, which also wait for the window */
+/* Writes of keys that are to be proposed, subject to the limit on bytes in flight (window.c). */
+static CALL_LIST(bulk);
 static CALL_LIST(upgrading);		/* wait for a change of format to complete */
 static CALL_LIST(sent);			/* in flight in libraftko */
 static CALL_LIST(delayed);		/* wait for their deadline */
 static CALL_LIST(sweeping);		/* wait for store_sweep() */
 
 static struct call *bump;		/* the revision bump in flight, or NULL */
-static bool has_work;			/* the next turn must not wait */
+static bool has_work;			/* the event loop must not sleep */
 static int64_t ahead = INT64_MIN;	/* the store's clock minus this node's */
 
 int64_t random_id(void)
@@ -70,7 +74,7 @@ void call_move(struct call *c, struct call_list *to)
 		TAILQ_INSERT_TAIL(to, c, next);
 }
 
-/* @s gets the response to @c, a request of @size bytes. */
+/* Links the call @c to the stream @s that gets its response. @size is the request's size. */
 void call_attach(struct call *c, struct stream *s, size_t size)
 {
 	c->stream = s;
@@ -147,7 +151,7 @@ void call_respond(struct call *c, struct response r)
 		stream_answer(c->stream, &c->memory, r.type, r.message);
 }
 
-/* The @done of a call whose response is only a header. */
+/* Completion callback for a call whose response consists only of a header. */
 void call_acknowledge(struct call *c, const struct outcome *o)
 {
 	struct empty_answer empty = {};
@@ -161,14 +165,20 @@ void call_refuse(struct call *c, const struct failure *f)
 	call_free(c);
 }
 
-/* After a restore, no client may see the backup's revision. */
+/*
+ * Whether requests must wait until the store's revision has been raised, for --lowest-revision or
+ * after a restore. Clients must not see the revision go back to that of the backup.
+ */
 bool revision_is_behind(void)
 {
 	return etcd.store.revision < etcd.lowest_revision || format_needs_bump() ||
 	       (!etcd.jump_postponed && etcd.store.revision < format_restore_revision());
 }
 
-/* During an import, and after one has failed, clients must not take the store for empty. */
+/*
+ * Whether to refuse @c because an import from etcd is running or has failed. The imported keys are
+ * not visible yet, and clients must not conclude that the store is empty.
+ */
 bool call_is_barred(const struct call *c)
 {
 	const struct route *r = c->stream->route;
@@ -194,7 +204,7 @@ static void call_serve(struct call *c)
 		c->stream->route->serve(c);
 		return;
 	}
-	/* The import may just have finished through another node. */
+	/* Check again after a read barrier: the import may just have finished on another node. */
 	c->done = bar_recheck;
 	call_read(c);
 }
@@ -224,8 +234,9 @@ void calls_learn_clock(void)
 }
 
 /*
- * Call before the first client.  This daemon cannot know how long the group was idle.  So it
- * assumes a long time, and its first write makes older commands void.
+ * Call this before serving the first client. The store's clock advances only with commands, and a
+ * new daemon cannot know how long the group was idle. So assume more than STORE_LATE ms. After this
+ * daemon's first write, the store then discards all older commands that are still in flight.
  */
 void calls_begin(void)
 {
@@ -233,7 +244,7 @@ void calls_begin(void)
 	ahead += STORE_LATE + 1;
 }
 
-/* Asks for another turn at once, because waiting calls may be able to continue. */
+/* Keeps the event loop from sleeping, because waiting calls may now be able to continue. */
 void calls_wake(void)
 {
 	has_work = true;
@@ -245,14 +256,17 @@ static void call_fail(struct call *c, const struct failure *f)
 	call_end(c, &(struct outcome){ .failure = f });
 }
 
-/* With RAFTKO_DONE this directly follows the command's apply, so etcd.outcome belongs to it. */
+/*
+ * Completion callback of a proposal. If the outcome is RAFTKO_DONE, libraftko has applied the
+ * command directly before this call, so etcd.outcome holds the result of that command.
+ */
 static void write_done(void *call, const struct raftko_reply *reply)
 {
 	struct call *c = call;
 
 	etcd.count.proposals_pending--;
 	c->in_flight--;
-	/* Only the last part has a result. */
+	/* If a command was split into several entries, only the last one must have a result. */
 	if (reply->outcome != RAFTKO_DONE &&
 	    (reply->outcome != RAFTKO_DONE_NO_RESULT || !c->in_flight))
 		c->error = c->error ?: reply->error;
@@ -290,7 +304,10 @@ static uint32_t time_left(const struct call *c)
 	return c->until > now_ms ? c->until - now_ms : 1;
 }
 
-/* Waits until this node has everything that was acknowledged anywhere before. */
+/*
+ * Starts a read barrier. @c completes when this node has applied every write that any node had
+ * acknowledged before this call.
+ */
 void call_read(struct call *c)
 {
 	const struct raftko_request request = { sizeof(request), read_done, c, time_left(c) };
@@ -313,7 +330,10 @@ static void entry_propose(struct call *c, const struct buffer *entry)
 	etcd.count.proposals_pending += !c->error;
 }
 
-/* The parts are small, so that a small log can take a snapshot between them. */
+/*
+ * Splits a large command into several log entries. The entries are small, so that even a small log
+ * can make room by a snapshot between two of them.
+ */
 static void parts_propose(struct call *c, struct bytes whole)
 {
 	struct part part = { .id = random_id() };
@@ -329,7 +349,10 @@ static void parts_propose(struct call *c, struct bytes whole)
 		command_encode(&b, &wrapper, FORMAT_LIBRARY);
 		entry_propose(c, &b);
 		part.offset += part.data.len;
-		/* The first part advances the clock, which must not make the others late. */
+		/*
+		 * Applying the first part advances the store's clock by the idle time. Clear that
+		 * time, or the store could discard the later parts as stale.
+		 */
 		wrapper.idle = 0;
 	}
 	buffer_free(&b);
@@ -352,7 +375,10 @@ static void call_propose(struct call *c)
 	c->command.term = etcd.store.term;
 	c->command.time = ahead + now_ms;
 	c->command.idle = c->command.time - etcd.store.clock;
-	/* A renewal overwrites nothing, so keep it valid even if this node's store lags. */
+	/*
+	 * A late lease renewal overwrites no data. So use the newest known term and no idle time,
+	 * which keeps the renewal from being discarded as stale just because this node lags.
+	 */
 	if (c->command.renew.n) {
 		c->command.term = MAX(etcd.store.term, etcd.log.term);
 		c->command.idle = 0;
@@ -392,7 +418,10 @@ static void bump_done(struct call *c, const struct outcome *o)
 	has_work = true;
 }
 
-/* Any command bumps the revision, so an empty one will do. */
+/*
+ * After a restore, proposes a command to raise the revision. Any command does that, so an empty one
+ * is enough. Once the revision is high enough, serves the calls that have waited for it.
+ */
 void bump_turn(void)
 {
 	struct call *c;
@@ -414,7 +443,7 @@ void calls_expire(struct call_list *list, const struct failure *failure)
 	const struct outcome o = { .failure = failure };
 	struct call *c, *next;
 
-	/* In two steps, because the end of a call may free other calls of its stream. */
+	/* Collect the expired calls first: ending a call may free other calls in this list. */
 	for (c = TAILQ_FIRST(list); c; c = next) {
 		next = TAILQ_NEXT(c, next);
 		if (c->until > now_ms)
@@ -454,7 +483,11 @@ void calls_propose(void)
 		call_propose(TAILQ_FIRST(&ready));
 	while (!TAILQ_EMPTY(&bulk) && window_is_open())
 		call_propose(TAILQ_FIRST(&bulk));
-	/* An empty command measures the latency, and shows when timed-out writes are gone. */
+	/*
+	 * Writes are waiting for the limit on bytes in flight, but no proposal is pending. Propose
+	 * an empty command. Its commit measures the latency, and proves that earlier writes that
+	 * timed out are no longer in flight.
+	 */
 	if (!TAILQ_EMPTY(&bulk) && !etcd.count.proposals_pending)
 		call_propose(call_new(NULL));
 }

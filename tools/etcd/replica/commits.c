@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * commits.c - finding out whether the group commits.
+ * commits.c - detecting whether the group can commit.
  *
- * A leader with a full log still confirms reads, and a log that calls itself full may still take
- * small commands.  So only a commit is proof.  A probe is an empty command that provides one.
+ * A successful read proves nothing, because a leader with a full log still confirms reads. The
+ * status "full" proves nothing either, because small commands may still fit. So the daemon tests by
+ * proposing an empty command, called a probe.
  */
 #include <err.h>
 
 #include "replica.h"
 
-#define STALL_MS	2000		/* time with a leader but no commit that is a stall */
-#define PROBE_MS	100		/* rate limit, because health checks need no password */
+/* Commits count as stalled after waiting this long while a leader is known. */
+#define STALL_MS	2000
+/* Minimum interval between probes. Any client can cause one: health checks need no password. */
+#define PROBE_MS	100
 
 const struct failure commits_stalled = {
 	"writes are not being committed: see raftctl status", GRPC_UNAVAILABLE
@@ -31,7 +34,7 @@ void commits_note(void)
 	waiting_since = 0;
 }
 
-/* Asks for a probe.  @c, unless NULL, ends with the probe's outcome. */
+/* Requests an empty test command. If @c is not NULL, it completes with that command's outcome. */
 void commits_probe(struct call *c)
 {
 	probe_wanted = true;

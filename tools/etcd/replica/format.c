@@ -34,7 +34,8 @@ struct announcement {
 	uint64_t format, snapshot, history;
 };
 
-static uint64_t stored_everywhere;	/* the last change of format that has reached step 4 */
+/* Log index of the last format change if all members have a snapshot that includes it, or 0. */
+static uint64_t stored_everywhere;
 
 static struct announcement announcement_of(uint64_t id)
 {
@@ -60,8 +61,9 @@ static uint64_t current_history(void)
 }
 
 /*
- * The description of member @id, or NULL if it has had no daemon.  A restored group reuses ids, so
- * a description from another history is that of another machine.
+ * Returns the description (name, URLs, memory limit) that the daemon of member @id has published,
+ * or NULL if there is none. A group that is restored from a backup reuses node ids. So ignore a
+ * description from before the restore: it belongs to another machine.
  */
 const struct member *format_description(uint64_t id)
 {
@@ -79,8 +81,10 @@ static bool is_member(uint64_t id)
 }
 
 /*
- * The oldest daemons and modules name no history.  After a restore, their descriptions must get one
- * before their ids are reused.  Returns the next replacement to propose, or NULL.
+ * A daemon's description of itself normally names the log's history, an id that changes with each
+ * restore. With the oldest daemons and modules it does not, so after a restore, a new member that
+ * reuses the node id would inherit the description. Such descriptions are therefore replaced by
+ * ones that are marked as outdated. Returns the next replacement to propose, or NULL.
  */
 struct member *format_retire_description(struct arena *memory)
 {
@@ -106,8 +110,8 @@ struct member *format_retire_description(struct arena *memory)
 }
 
 /*
- * Whether the old group's daemons all knew @format.  The store's format alone does not tell,
- * because older daemons lower it while a member is added.
+ * Whether all daemons of the group before the restore supported @format. They may have done so even
+ * if the store's format is lower, because older daemons lower it while a member is added.
  */
 static bool all_knew(uint64_t format)
 {
@@ -120,9 +124,11 @@ static bool all_knew(uint64_t format)
 }
 
 /*
- * Whether the next command must bump the revision because of a restore.  The term can also jump
- * when a node with an empty log campaigns, but then the history stays the same.  A daemon of
- * FORMAT_FIRST would not follow the bump.
+ * Whether the next command must raise ("bump") the revision because the group was restored from a
+ * backup. A restore shows as a large jump of the term. The term can also jump when a node with an
+ * empty log campaigns, but only a restore changes the log's history id.
+ *
+ * There is no bump if a member may run a FORMAT_FIRST daemon, which would not apply it.
  */
 bool format_needs_bump(void)
 {
@@ -132,7 +138,10 @@ bool format_needs_bump(void)
 		uint64_t id = etcd.members[i].id;
 		struct announcement a = announcement_of(id);
 
-		/* After a recovery, an old daemon returns with a new id. */
+		/*
+		 * An unknown member may be an old daemon that got a new id in the recovery. Skip it
+		 * only if it is a witness, or if all earlier daemons supported the bump.
+		 */
 		if (!member_find(&etcd.store, id) &&
 		    (etcd.members[i].flags & RAFTKO_WITNESS || all_knew(FORMAT_LIBRARY)))
 			continue;
@@ -143,18 +152,22 @@ bool format_needs_bump(void)
 	return true;
 }
 
-/* The date for the bump of FORMAT_JUMPS, or 0 if an older daemon may have to follow the bump. */
+/*
+ * Returns the date of the restore, from which FORMAT_JUMPS derives the new revision. Returns 0,
+ * which selects the rule of format 2, if an older daemon may have to apply the command.
+ */
 uint64_t format_restore_date(void)
 {
 	if (etcd.format_max < FORMAT_JUMPS || !all_knew(FORMAT_JUMPS))
 		return 0;
-	/* An older module has no history. */
+	/* The history id holds the date. An older module reports no id, so use the term then. */
 	return current_history() & ~RAFT_HISTORY_RESTORED ?: etcd.log.term - RAFTKO_RESTORE_TERMS;
 }
 
 /*
- * The revision that a restore calls for, or 0.  The store is below it if the first command could
- * not bump: the old log had no command, or a member might have had a daemon of FORMAT_FIRST.
+ * Returns the minimum revision after a restore, or 0 if the group was not restored. Normally the
+ * first command after the restore raises the revision that far. It does not if the old log had no
+ * command, or if a member might have run a FORMAT_FIRST daemon.
  */
 int64_t format_restore_revision(void)
 {
@@ -165,7 +178,10 @@ int64_t format_restore_revision(void)
 	return revision_of_date(history & ~RAFT_HISTORY_RESTORED);
 }
 
-/* Whether a member's last daemon lacked FORMAT_JUMPS.  Members that never ran one are ignored. */
+/*
+ * Whether some member last ran a daemon that does not support FORMAT_JUMPS. Members that have never
+ * run a daemon are ignored.
+ */
 bool format_rules_out_jumps(void)
 {
 	for (const struct raftko_member *m = etcd.members; m < etcd.members + etcd.n_members; m++)
@@ -175,7 +191,7 @@ bool format_rules_out_jumps(void)
 	return etcd.format_max < FORMAT_JUMPS;
 }
 
-/* Whether all members have a snapshot in the store's format (step 4), so commands may use it. */
+/* Whether commands may use a format above the first: all members have a snapshot in it. */
 bool format_is_upgraded(void)
 {
 	return store_format(&etcd.store) >= FORMAT_LIBRARY &&
@@ -198,7 +214,7 @@ bool format_can_upgrade(void)
 	return !format_member_below(FORMAT_LIBRARY);
 }
 
-/* Call whenever the store's format may have changed. */
+/* Sets libraftko's flags to match the store's format. Call whenever that may have changed. */
 void format_follow(void)
 {
 	uint64_t flags = RAFTKO_LOAD_RAW;
@@ -210,7 +226,10 @@ void format_follow(void)
 	raftko_set_flags(etcd.replica, flags);
 }
 
-/* Steps 1 and 3: update the announcement in etcd.self. */
+/*
+ * Updates this daemon's format announcement in etcd.self, and requests a snapshot after a format
+ * change. These are steps 1 and 3 at the top of this file.
+ */
 void format_announce(void)
 {
 	static uint64_t requested, stored;
@@ -219,7 +238,10 @@ void format_announce(void)
 	static void *urls[] = { &url };
 	uint64_t change = etcd.store.format_index;
 
-	/* A replay starts from the snapshot only if the first entry was compacted away. */
+	/*
+	 * The new snapshot counts only once the first log entry has been compacted away. Until
+	 * then, a starting daemon would replay the log without reading the snapshot.
+	 */
 	if (stored != change && etcd.log.snapshot >= change && etcd.log.first > 1) {
 		stored = change;
 		warnx("this node stores format %" PRIu64, store_format(&etcd.store));
@@ -232,7 +254,10 @@ void format_announce(void)
 	etcd.self.peer_urls = (struct list){ urls, 1 };
 }
 
-/* Steps 2 and 4.  Returns the format to propose, or 0 if the store has the right one. */
+/*
+ * Compares the formats that the members have announced (steps 2 and 4 at the top of this file).
+ * Returns the format to propose, or 0 if no change is due.
+ */
 uint64_t format_negotiate(void)
 {
 	const struct raftko_member *members = etcd.members;
@@ -246,9 +271,12 @@ uint64_t format_negotiate(void)
 
 		if (members[i].flags & RAFTKO_WITNESS)
 			continue;
-		/* Older daemons lower the format for a new member, and would undo each raise. */
+		/*
+		 * A member without a daemon keeps the format from rising, but does not lower it.
+		 * Older daemons do lower the format for such a member, so they would undo a raise.
+		 */
 		lowest = MIN(lowest, is_new ? MAX(a.format, store_format(&etcd.store)) : a.format);
-		/* A member that joins after step 4 begins with a snapshot in the new format. */
+		/* A member that joins after the upgrade starts from a new-format snapshot. */
 		if (a.snapshot != etcd.store.format_index && !(is_new && was_upgraded))
 			stored_everywhere = 0;
 	}
@@ -258,7 +286,10 @@ uint64_t format_negotiate(void)
 	/* This daemon's own announcement is not in the store yet. */
 	if (lowest > etcd.format_max)
 		return 0;
-	/* After a restore, the last change may have an index of another group. */
+	/*
+	 * Also propose the format again if the index of its last change lies in the future. After a
+	 * restore, that index may refer to the old group's log.
+	 */
 	if (lowest != store_format(&etcd.store) || etcd.store.format_index > etcd.log.applied)
 		return lowest;
 	return 0;

@@ -28,7 +28,10 @@ static int group_open(int flags)
 	return error ?: fd;
 }
 
-/* A permission error does not count: waiting would not fix it, and raftko_open() reports it. */
+/*
+ * Whether to keep waiting for the group to start. Returns false after a permission error: waiting
+ * would not fix that error, and raftko_open() reports it.
+ */
 static bool group_is_down(void)
 {
 	struct raft_ioc_status status;
@@ -51,7 +54,7 @@ void module_wait(void)
 		usleep(WAIT_POLL_US);
 }
 
-/* Must precede the switch to --user. */
+/* Call this before --user drops the privileges that are needed to open the device. */
 void module_open(void)
 {
 	status_fd = group_open(O_RDONLY);

@@ -16,9 +16,13 @@
 
 #define WORKERS		2
 #define PIPE_BYTES	(1 << 20)
-#define HEADROOM	(2 * OUT_ENOUGH)	/* for buffer_move() */
+/* Space in front of a response, which lets buffer_move() avoid copying the response. */
+#define HEADROOM	(2 * OUT_ENOUGH)
 
-/* A child sends this, and then the response.  Failures are static, so the pointer is valid. */
+/*
+ * The header that a child process sends before its response. @failure points to static data, so the
+ * pointer is also valid in the parent.
+ */
 struct report {
 	const struct failure *failure;
 	size_t len;
@@ -62,7 +66,7 @@ static int worker_main(struct call *c, struct response r, int fd)
 	       (b.end && !fwrite(b.data, b.end, 1, out)) || fflush(out);
 }
 
-/* The child encodes @r.  If that is NULL, it runs the query first. */
+/* Forks a child to encode the response @r. If @r is NULL, the child runs the query first. */
 static bool worker_start(struct call *c, const struct response *r)
 {
 	struct worker *w = idle_worker();
@@ -132,7 +136,10 @@ static bool is_large(struct response r)
 	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
 }
 
-/* Call from @c->done.  A child encodes a large response, if a worker is idle. */
+/*
+ * Sends the response @r; call this from @c->done. A large response is encoded in a child process,
+ * if a worker slot is free.
+ */
 void query_respond(struct call *c, struct response r)
 {
 	if (is_large(r) && worker_start(c, &r))
@@ -155,7 +162,10 @@ static void query_run(struct call *c, int64_t cost)
 		query_respond(c, r);
 }
 
-/* The @done of a read.  It may run later, because any later state is linearizable, too. */
+/*
+ * Runs a read after its barrier, or queues it until resources are free. The delay is safe, because
+ * reading any state after the barrier is linearizable.
+ */
 static void query_schedule(struct call *c, const struct outcome *o)
 {
 	int64_t cost;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * renewals.c - gathering keep-alives into renewal commands.
+ * renewals.c - batching lease keep-alives into renewal commands.
  *
- * Keep-alives that arrive while a renewal is in flight share the next one.  They wait only briefly,
- * because a lagging node applies its renewal long after the leader has restarted the countdown.
+ * Keep-alives that arrive while a renewal command is in flight share the next command. They wait
+ * only GATHER_MS for the first command to complete. A lagging node applies that command long after
+ * the leader does, and the leases keep counting down on the leader in the meantime.
  */
 #include "replica.h"
 
@@ -21,7 +22,10 @@ void renewals_add(struct call *c)
 	calls_wake();
 }
 
-/* After "no leader", etcd's Go client gives up the leases that require one. */
+/*
+ * Report "no leader" only if there really is none. On that error, etcd's Go client stops the
+ * keep-alives that were requested with the option to require a leader.
+ */
 static const struct failure *renewal_failure(void)
 {
 	return etcd.log.leader ? &timed_out : &no_leader;

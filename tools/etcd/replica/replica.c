@@ -12,7 +12,10 @@
 
 #include "replica.h"
 
-/* Command bytes per version, at least: a put takes 8 or more, for a version and a tombstone. */
+/*
+ * A command needs at least this many bytes for each key version that it causes. A put takes 8 bytes
+ * or more, and accounts for two versions: its value, and later a tombstone.
+ */
 #define BYTES_PER_VERSION	4
 
 static pid_t saver;	/* the child that writes a snapshot, or 0 */
@@ -28,7 +31,10 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 
 	(void)result;
 	arena_free(&memory);
-	/* Keep pace with the log: a replay has no main loop, and a catch-up can outrun it. */
+	/*
+	 * Free compacted versions as fast as commands can create new ones. The main loop also frees
+	 * them, but it does not run during the initial replay, and can fall behind in a catch-up.
+	 */
 	store_sweep(store, c->len / BYTES_PER_VERSION);
 	etcd.store.before_compaction = etcd.before_compaction;
 	store_apply(store, &record, &memory, &etcd.outcome);
@@ -46,10 +52,16 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 		warnx("%s at revision %jd; continuing at revision %jd", cause,
 		      (intmax_t)revision, (intmax_t)etcd.store.revision);
 		triggers_reset(revision);
-		/* A daemon of the first format that joins later must not replay this entry. */
+		/*
+		 * Take a snapshot, so that a FORMAT_FIRST daemon that joins later does not replay
+		 * this entry. Such a daemon would not raise the revision.
+		 */
 		raftko_snapshot(etcd.replica);
 	} else if (store_format(store) < format) {
-		/* history_drop_shadowed() may have moved versions within their revision. */
+		/*
+		 * A format downgrade may drop versions from the history, which invalidates the
+		 * positions of watches. See history_drop_shadowed().
+		 */
 		triggers_reset(revision);
 	} else {
 		triggers_fire(store, revision);
@@ -127,7 +139,7 @@ const struct raftko_machine replica_machine = {
 	.load = load,
 	.leader_changed = leader_changed,
 	.warn = print_warning,
-	/* Each client's requests are limited already. */
+	/* libraftko needs no limit, because the daemon limits each client's pending requests. */
 	.pending_max = SIZE_MAX,
 	.flags = RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW,
 };

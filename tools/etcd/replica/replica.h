@@ -22,7 +22,8 @@
 #include "../net/net.h"
 #include "../store/store.h"
 
-#define COST_PER_TURN	20000		/* keys that reads and watches may visit in a turn */
+/* The number of keys that reads and watches may visit in one event loop iteration (a "turn"). */
+#define COST_PER_TURN	20000
 #define COST_TRIVIAL	100		/* cheaper reads never wait for the next turn */
 #define EXPIRE_MS	100		/* interval for checking the calls' deadlines */
 
@@ -46,20 +47,20 @@ struct query {
 
 /**
  * struct call - a pending request of a client or of the daemon itself
- * @queue: where it waits
+ * @queue: the list in which the call waits, or NULL
  * @stream: gets the response; NULL if it is closed, or if the call is the daemon's own
  * @size: bytes of the request
  * @done: completes the call, which is then freed unless @done has queued it again
  * @abandoned: optional; replaces @done if the stream closes while the command is in flight
- * @wanted: it may be proposed again if it becomes void
+ * @wanted: propose the command again if the store discards it as stale
  * @in_flight: requests of the library, or child processes, that refer to it
  * @error: the first error of those requests
  * @unsupported: if set, the command needs FORMAT_LIBRARY, and fails with this error otherwise
  * @request: the client's message, decoded into @memory
  * @until: its deadline, by now_ms
  * @proposed_at: when its command or barrier last went to the library
- * @window_end: of its last proposal; see window_take()
- * @renewal: of a keep-alive: the call whose command renews the lease
+ * @window_end: the result of window_take() for its last proposal
+ * @renewal: for a keep-alive, the call whose command renews the lease
  */
 struct call {
 	TAILQ_ENTRY(call) next;
@@ -93,16 +94,17 @@ struct daemon_counters {
 
 /**
  * struct daemon - the shared state
- * @group: its name, or NULL for the only group
+ * @group: name of the Raft group, or NULL if this node has only one group
  * @outcome: of the last command that was applied
  * @log: the group's status; updated when the leader changes, and five times a second
  * @format_max: the highest format that this daemon may use
  * @lowest_revision: no request is served while the revision is lower
- * @jump_postponed: requests are served before a restore's jump, because of an older daemon
+ * @jump_postponed: an older daemon prevents raising the revision after a restore, so requests
+ *	are served without waiting for that
  * @self: this daemon's description for the log
- * @members: updated five times a second
+ * @members: the group's members; updated five times a second
  * @quota: the smallest --memory of @members, which is that of @smallest_member
- * @doubtful_index: lease renewals up to here may have been applied late
+ * @doubtful_index: lease renewals up to this log index may have been applied late
  * @before_compaction: copied to the store's hook of that name
  * @budget: the unused part of COST_PER_TURN
  * @confirmed_at: start time of the last successful barrier, by now_ms

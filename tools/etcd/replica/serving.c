@@ -16,8 +16,10 @@
 
 #define BARRIER_MS	1000
 #define STUCK_TIMEOUTS	3		/* election timeouts, each counted as at least 1 s */
-#define STEP_MAX_MS	500		/* so that a pause of this process barely counts */
-#define SNAPSHOT_FACTOR	10		/* wait longer for a snapshot: flushes show no progress */
+/* Most waiting time that one update adds, so that a pause of this process barely counts. */
+#define STEP_MAX_MS	500
+/* Wait this many times longer during a snapshot, because flushing it shows no progress. */
+#define SNAPSHOT_FACTOR	10
 
 const struct failure cannot_apply = {
 	"this node cannot apply the log: use another node, and see raftctl status", GRPC_UNAVAILABLE
@@ -57,12 +59,17 @@ const struct failure *serving_refusal(enum need need)
 		return &removed;
 	if (etcd.catching_up)
 		return &catching_up;
-	/* As in etcd, only a client that requires a leader is sent away for the lack of one. */
+	/*
+	 * As in etcd, a missing leader is an error only for clients that ask to require a leader.
+	 */
 	if (need == NEED_STORE || !etcd.log.leader)
 		return NULL;
 	if (is_stuck && is_behind())
 		return &cannot_apply;
-	/* The store is current, so reads work.  A nearly full log still takes small writes. */
+	/*
+	 * Commits are stuck, but the store is current, so reads still work. If the log is only
+	 * nearly full, small writes work too.
+	 */
 	if (is_stuck && need >= (etcd.stalled ? NEED_WRITES : NEED_EVENTS))
 		return &commits_stalled;
 	if (need < NEED_HEALTH)
@@ -88,7 +95,7 @@ static void barrier_start(void)
 
 	if (barrier_in_flight || now_ms < next)
 		return;
-	/* A client's recent barrier suffices, and another one would delay the next read. */
+	/* Skip this barrier if a client's has just succeeded: it would only delay the next read. */
 	if (!behind_since && now_ms < etcd.confirmed_at + BARRIER_MS)
 		return;
 	next = now_ms + BARRIER_MS;
@@ -105,7 +112,10 @@ static bool record_beat(uint64_t *record, uint64_t value)
 	return is_higher;
 }
 
-/* A snapshot that fails is repeated, so its bytes count only beyond those of earlier attempts. */
+/*
+ * Whether this node has applied entries, or has written or received more of a snapshot. A failed
+ * snapshot starts over, so it counts as progress only once it gets further than earlier attempts.
+ */
 static bool has_progressed(const struct raft_ioc_status *status)
 {
 	static uint64_t indices, saved, stored;
@@ -120,7 +130,10 @@ static bool has_progressed(const struct raft_ioc_status *status)
 	return progressed;
 }
 
-/* If only commits are stalled, another node may be taking a snapshot, which is invisible here. */
+/*
+ * Whether a snapshot in progress may explain why this node is waiting. If the only symptom is
+ * stalled commits, assume so: this node cannot see whether another node is taking a snapshot.
+ */
 static bool may_await_snapshot(const struct raft_ioc_status *status)
 {
 	if (!is_behind() && !etcd.log_is_full)

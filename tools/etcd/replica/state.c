@@ -22,7 +22,10 @@ void replica_refresh_status(void)
 	replica_check(raftko_status(etcd.replica, &etcd.log));
 }
 
-/* Marks the renewals received so far as possibly applied late, so their deadlines may be late. */
+/*
+ * Notes that this node may apply the lease renewals now in its log later than the leader did. Its
+ * deadlines for those leases may then be too late, which seconds_left() corrects.
+ */
 void leases_doubt(void)
 {
 	replica_refresh_status();

@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * window.c - limiting the bytes in flight, so that renewals do not wait long behind puts.
+ * window.c - limiting the bytes in flight, so that lease renewals do not wait long behind puts.
  *
- * The module keeps the order of a node's proposals, so a renewal can overtake only the puts that
- * are still in the daemon.  The window holds as many bytes as this node has lately committed in a
- * quarter of the time until the next lease expires.  Without a lease there is no limit.
+ * The module keeps a node's proposals in order, so a renewal can overtake only the puts that the
+ * daemon has not proposed yet. The limit, or window, is this node's recent commit rate multiplied
+ * by an allowed delay. That delay is a quarter of the time until the next lease expires. Without a
+ * lease there is no limit.
  *
- * A slow disk would keep that window from growing, so the time is extended to a few commits, or to
- * half of the lease's TTL if that is less.  Only a command that has no puts ahead of it shows how
- * long a commit takes.  If the window stays full and commits have become slow, it is therefore
- * drained now and then to time such a command.
+ * With a slow disk, such a window could never grow. So the allowed delay is at least a few commit
+ * latencies, or half of the lease's TTL if that is less.
+ *
+ * The commit latency can be measured only with a command that has no puts ahead of it. If the
+ * window stays full and commits have become slow, the daemon therefore drains the window now and
+ * then: it holds back new puts until it has timed such a command.
  */
 #include <sys/param.h>
 
 #include "replica.h"
 
-#define RATE_MIN	(256 << 10)	/* bytes per second, assumed of an idle node */
+/* Minimum commit rate to assume, in bytes per second. An idle node has no measured rate. */
+#define RATE_MIN	(256 << 10)
 #define DELAY_MIN_MS	500
 #define DELAY_MAX_MS	60000
 #define DELAY_COMMITS	4
 #define SMALL_BYTES	(32 << 10)	/* fewer bytes in flight cause no queueing delay */
 #define VALID_MIN_MS	2000
-#define VALID_COMMITS	40		/* a drain costs about two commits */
+/*
+ * A latency measurement stays valid for this many commit latencies. Draining the window for a new
+ * measurement costs about two.
+ */
+#define VALID_COMMITS	40
 
 static uint64_t proposed, applied;		/* bytes since the start */
 static uint64_t this_second, last_second;	/* bytes applied */
@@ -30,7 +38,7 @@ static uint64_t drain_end;			/* @proposed when the drain began, or 0 */
 
 static struct {
 	int64_t base_ms;	/* commit latency without queueing */
-	int64_t valid_until;	/* no drain begins earlier */
+	int64_t valid_until;	/* do not drain to remeasure before this time */
 	int64_t last_ms;	/* latency of the last commit */
 	uint64_t timed_end;	/* end offset of the next command to be timed */
 	int64_t before_ms;	/* @last_ms when that command was proposed */
@@ -72,11 +80,14 @@ static void latency_update(uint64_t end, int64_t took_ms)
 	latency.last_ms = took_ms;
 	latency.base_ms = MIN(latency.base_ms, took_ms);
 	if (end == latency.timed_end) {
-		/* Neither the puts of other nodes nor a single slow commit may widen the window. */
+		/*
+		 * A higher base latency widens the window. So ignore a sample that puts from other
+		 * nodes may have delayed, and use the lower of two samples to filter an outlier.
+		 */
 		if (latency.bytes <= SMALL_BYTES)
 			latency.base_ms = MIN(took_ms, latency.before_ms);
 		latency.valid_until = now_ms + MAX(VALID_MIN_MS, VALID_COMMITS * latency.base_ms);
-		/* A sudden rise needs a second measurement. */
+		/* If the latency has more than doubled, allow another measurement at once. */
 		if (took_ms > 2 * latency.before_ms)
 			latency.valid_until = now_ms;
 		drain_end = 0;
@@ -86,7 +97,10 @@ static void latency_update(uint64_t end, int64_t took_ms)
 	}
 }
 
-/* A proposal was applied, so no earlier one is in flight, not even one that has timed out. */
+/*
+ * Releases all bytes up to the offset @end, whose proposal was just applied. Proposals are applied
+ * in order, so no earlier one is still in flight, even if it has timed out.
+ */
 void window_release(uint64_t end, int64_t took_ms)
 {
 	if (end <= applied)
