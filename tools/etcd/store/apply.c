@@ -31,7 +31,7 @@ void store_free(struct store *s)
 		arena_free(&s->page_counts[i].memory);
 }
 
-/* @format is the lowest one whose daemons apply @c correctly. */
+/* Encodes @c for the log. @format is the oldest storage format in which @c applies correctly. */
 void command_encode(struct buffer *b, const struct command *c, uint8_t format)
 {
 	buffer_add(b, STORE_MAGIC, strlen(STORE_MAGIC));
@@ -39,7 +39,10 @@ void command_encode(struct buffer *b, const struct command *c, uint8_t format)
 	proto_write(b, &command_message, c);
 }
 
-/* Returns NULL for the record of another program, and after setting a failure. */
+/*
+ * Decodes a log record. Returns NULL if a program other than raft-etcd wrote the record. Also
+ * returns NULL, and sets @o->failure, if the command is malformed or too new.
+ */
 static struct command *command_decode(struct bytes data, uint8_t *format, struct arena *a,
 				      struct outcome *o)
 {
@@ -54,7 +57,8 @@ static struct command *command_decode(struct bytes data, uint8_t *format, struct
 	if (*format > FORMAT_MAX || (c && (has_unknown || c->format > FORMAT_MAX)))
 		o->failure = &too_old;
 	else if (!c)
-		o->failure = &too_many_ops;	/* too deeply nested once inside a command */
+		/* A valid request can exceed the nesting limit once it is wrapped in a command. */
+		o->failure = &too_many_ops;
 	return o->failure ? NULL : c;
 }
 
@@ -63,7 +67,9 @@ static void format_set(struct store *s, uint64_t format, uint64_t index)
 	if (format == store_format(s) && index >= s->format_index)
 		return;
 	if (format < FORMAT_IMPORT) {
-		/* An older daemon would serve the empty store of an unfinished import. */
+		/*
+		 * Refuse a downgrade during an import: an older daemon would serve an empty store.
+		 */
 		if (store_is_importing(s))
 			return;
 		import_drop(s);
@@ -118,7 +124,7 @@ static void command_run(struct store *s, const struct command *c, uint8_t format
 		lease_expire(s, c->expire.at[i]);
 }
 
-/* Returns the whole command if @c is its last part, or else NULL. */
+/* Adds one part of a split command. Returns the whole command after its last part, else NULL. */
 static struct command *reassemble(struct store *s, const struct command *c, uint8_t *format,
 				  struct arena *a, struct outcome *o)
 {
@@ -134,9 +140,10 @@ static struct command *reassemble(struct store *s, const struct command *c, uint
 }
 
 /*
- * Uses the last store time that the proposer had seen in the log. The proposer's own clock keeps
- * running while the group is idle, and may be far ahead of the clock of a daemon that started
- * meanwhile.
+ * Whether @c is too old to apply. Its age counts from the last store time that the proposer had
+ * seen in the log, which is @c->time minus @c->idle. @c->time alone is unsuitable: the proposer's
+ * clock keeps running while the group is idle, and may be far ahead of the clock of a daemon that
+ * started meanwhile.
  */
 static bool is_late(const struct store *s, const struct command *c)
 {
@@ -154,7 +161,10 @@ void store_apply(struct store *s, const struct record *r, struct arena *a, struc
 	c = command_decode(r->data, &format, a, o);
 	if (c && c->bumps && store_is_restored_in(s, r->term))
 		o->jumped = revision_bump(s, r->term, c->restored);
-	/* The record of another program must not hide a restore from the next command. */
+	/*
+	 * A restore is detected by a jump of the term. If a record of another program comes first,
+	 * keep the old @s->term, so that the next raft-etcd command still sees the jump.
+	 */
 	if (!c && store_format(s) >= FORMAT_JUMPS && store_is_restored_in(s, r->term))
 		return;
 	partials_expire(s, r->term == s->term ? s->clock - STORE_LATE - 1 : INT64_MAX);

@@ -11,7 +11,10 @@
 
 #include "store.h"
 
-/* etcd's revision keeps growing as its leases expire, and a client may see those revisions. */
+/*
+ * After an import, the store continues this far above the source etcd's revision. The source's
+ * revision keeps growing as its leases expire, and clients may have seen those later revisions.
+ */
 #define REVISION_GAP	1000000
 
 const struct failure import_unfinished = {
@@ -67,7 +70,10 @@ static bool is_in_range(int64_t number, int64_t max)
 	return number >= 1 && number <= max;
 }
 
-/* Adds or updates a lease.  A lease without a granted TTL has expired, and takes its keys along. */
+/*
+ * Adds or updates a lease of the import. A granted TTL of 0 means that the lease has expired in the
+ * source etcd, so delete the lease and its keys.
+ */
 static bool lease_stage(struct store *staged, const struct lease_answer *from, uint64_t index,
 			int64_t date)
 {
@@ -115,7 +121,7 @@ static void import_finish(struct store *s, const struct import *i)
 	struct lease *l;
 
 	revision_raise(s, MAX(s->revision, MAX(s->import.revision, i->revision)) + REVISION_GAP);
-	/* No key is live, so this empties the index. */
+	/* The old store has only deleted keys, all now compacted. This sweep empties its index. */
 	store_sweep(s, SIZE_MAX);
 	TAILQ_FOREACH(l, &staged->leases, next)
 		l->until += s->now;
@@ -130,7 +136,10 @@ static void import_finish(struct store *s, const struct import *i)
 	import_set(s, i);
 }
 
-/* Whether @i repeats the step that began or finished its import. */
+/*
+ * Whether the import step @i is a retry of an IMPORT_BEGIN or IMPORT_FINISH step that the store has
+ * already applied.
+ */
 bool import_is_repeat(const struct store *s, const struct import *i)
 {
 	return i->id && i->id == s->import.id &&

@@ -28,7 +28,7 @@ struct key *key_find(const struct store *s, struct bytes name)
 	return k && !bytes_compare(k->name, name) ? k : NULL;
 }
 
-/* A range that ends with one NUL has no upper bound. */
+/* As in etcd, a range end that is a single NUL byte means that the range has no upper bound. */
 bool range_is_open(struct bytes end)
 {
 	return end.len == 1 && !end.data[0];
@@ -87,7 +87,10 @@ static bool visit(const struct key_walk *w, const struct key *k)
 	return !v || w->visit(w->context, v);
 }
 
-/* @bounds has a bit for each side on which the subtree may reach beyond the range. */
+/*
+ * Walks the subtree @n. Bit LEFT of @bounds is set if the subtree may have keys below the range,
+ * and bit RIGHT if it may have keys above the range.
+ */
 static bool walk(const struct key_walk *w, struct node *n, unsigned int bounds)
 {
 	const struct key *k = (struct key *)n;
@@ -108,7 +111,10 @@ static bool walk(const struct key_walk *w, struct node *n, unsigned int bounds)
 	       walk(w, n->child[!first], bounds & 1 << !first);
 }
 
-/* Returns false if the visitor stopped it.  The visitor may delete the key that it is given. */
+/*
+ * Calls @w->visit for the live keys in a range. The callback may delete the key that it is given.
+ * Returns false if the callback stopped the walk.
+ */
 bool keys_walk(struct store *s, const struct key_walk *w)
 {
 	if (!w->end.len)

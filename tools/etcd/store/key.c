@@ -8,7 +8,10 @@
 
 #include "store.h"
 
-/* A key's share of the quota, besides its name.  An upgrade must not make a store fuller. */
+/*
+ * The bytes that each key counts toward the memory quota, in addition to its name. This is not
+ * sizeof(struct key), so that an upgrade that enlarges the struct does not make a store fuller.
+ */
 #define KEY_BYTES	(8 * sizeof(void *))
 #define SWEEP_AT_ONCE	1000
 
@@ -29,7 +32,7 @@ static void history_add(struct store *s, struct version *v)
 	s->history[s->last++] = v;
 }
 
-/* Where the versions of @revision and later begin in the history. */
+/* Returns the index in @s->history of the first version at or after @revision. */
 size_t history_from(const struct store *s, int64_t revision)
 {
 	size_t low = s->first, high = s->last;
@@ -45,7 +48,7 @@ size_t history_from(const struct store *s, int64_t revision)
 	return low;
 }
 
-/* Where @v is in the history.  It must not be older than the compacted revision. */
+/* Returns the index of @v in @s->history. @v must not be older than the compacted revision. */
 size_t history_position(const struct store *s, const struct version *v)
 {
 	return s->last - 1 - (uint32_t)(s->history[s->last - 1]->serial - v->serial);
@@ -57,7 +60,7 @@ size_t key_quota_bytes(const struct key_value *kv)
 	return KEY_BYTES + kv->key.len + sizeof(struct version) + kv->value.len;
 }
 
-/* Finds or creates a key.  key_write() must follow. */
+/* Finds or creates a key. Call key_write() next, because every key must have a version. */
 struct key *key_need(struct store *s, struct bytes name)
 {
 	struct key *next = key_from(s, name), *k;
@@ -142,9 +145,11 @@ bool store_is_swept(const struct store *s)
 }
 
 /*
- * Frees compacted versions, examining at most @versions of the history.  Readers cannot see them,
- * so each replica sweeps at its own pace.  The versions that are current at the compacted revision
- * stay.  So do the tombstones of that revision, because a watch may start there.
+ * Frees key versions that a compaction has made unreadable, examining at most @versions history
+ * entries. Clients cannot see the difference, so each replica may do this at its own pace.
+ *
+ * The versions that were current at the compacted revision are kept. So are the tombstones of that
+ * revision, because a watch may start there.
  */
 void store_sweep(struct store *s, size_t versions)
 {
@@ -177,7 +182,10 @@ const struct failure *store_compact(struct store *s, int64_t revision)
 	return NULL;
 }
 
-/* For a downgrade: in the first format, a key has at most one version in each revision. */
+/*
+ * Drops each key version that was overwritten within the same revision. A downgrade to FORMAT_FIRST
+ * needs this, because that format allows a key only one version per revision.
+ */
 void history_drop_shadowed(struct store *s)
 {
 	size_t kept;

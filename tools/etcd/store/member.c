@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * member.c - the daemons' descriptions of themselves, and their alarms.  A description outlives
- * its member: only the module knows the current membership.
+ * member.c - the name, URLs and memory limit that each daemon publishes, and the alarms.
+ *
+ * The store keeps a daemon's description after its node has left the group, because only the kernel
+ * module knows the current membership.
  */
 #include "store.h"
 

@@ -2,8 +2,9 @@
 /*
  * parts.c - reassembling a command that is larger than a log entry.
  *
- * Other commands and snapshots may come between its parts, so the first parts belong to the
- * replicated state.  They are dropped when the rest would be void.
+ * Other commands may be applied, and snapshots taken, between the parts of a command. So the parts
+ * received so far belong to the replicated state. The store drops them once the remaining parts
+ * would be discarded as stale.
  */
 #include <stdlib.h>
 

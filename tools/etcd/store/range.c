@@ -10,7 +10,10 @@
 #define SORT_COST	10		/* cost of sorting a key, relative to reading it */
 #define SMALL_LIMIT	16		/* up to this limit, sorting costs no more than reading */
 
-/* The keys that a request has selected so far.  A key after @cutoff is beyond its limit. */
+/*
+ * The keys that a range request has selected so far. Once the request's limit is exceeded, @cutoff
+ * is the last key that was kept, and keys that sort after it are skipped.
+ */
 struct selection {
 	const struct range *request;
 	struct range_answer *answer;
@@ -56,13 +59,14 @@ static int kv_compare(const void *a, const void *b, void *context)
 
 static int64_t read_revision(const struct range *r)
 {
-	/* A transaction sees its own writes. */
+	/* INT64_MAX selects the newest versions, so that a transaction sees its own writes. */
 	return r->revision > 0 ? r->revision : INT64_MAX;
 }
 
 /*
- * Each page reports how many keys remain.  Counting at a past revision gets slower with each key
- * that is created or deleted, so a page derives its count from that of the page before.
+ * Counts the keys in a range. In a paginated read, each response reports how many keys remain.
+ * Counting at a past revision gets slower with each key that has since been created or deleted. So
+ * cache the count, and for the next page subtract only the keys of the previous page.
  */
 static int64_t range_count(struct store *s, const struct range *r)
 {
@@ -122,7 +126,7 @@ static bool select_key(void *selection, struct version *v)
 	    !is_within(kv->create_revision, r->min_create_revision, r->max_create_revision) ||
 	    (sel->cutoff && kv_compare(&kv, &sel->cutoff, (void *)r) > 0))
 		return true;
-	/* After the first cut, the list has room for twice the limit. */
+	/* Once sort_and_limit() has truncated the list, it already has room for twice the limit. */
 	if (sel->cutoff)
 		kvs->at[kvs->n++] = kv;
 	else

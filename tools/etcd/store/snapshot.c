@@ -183,7 +183,10 @@ uint32_t hash_add(uint32_t hash, const struct message *m, const void *from)
 	return hash;
 }
 
-/* Covers all versions up to @revision.  Members with the same last compaction agree on it. */
+/*
+ * Hashes all key versions up to @revision. Members get the same hash if they were last compacted at
+ * the same revision.
+ */
 uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
 {
 	const struct lease *l = with_leases ? TAILQ_FIRST(&s->leases) : NULL;

@@ -13,18 +13,21 @@
 
 #include "../codec/codec.h"
 
-/* Apply depends on these constants, so a change of one needs a new format. */
+/* These constants affect how commands are applied, so changing one needs a new storage format. */
 #define STORE_MAGIC	"\xbbK"		/* begins each command; a byte with its format follows */
-#define STORE_LATE	7000		/* ms after which a command is void */
+/* A command that is older than this many ms by the store's clock is discarded ("void"). */
+#define STORE_LATE	7000
 #define LIMIT_OPS	128		/* in each part of a transaction, as in etcd */
 #define LIMIT_TTL	9000000000
 #define LIMIT_REVISION	(INT64_MAX / 2)	/* highest target of a revision jump */
 
 /*
- * Formats of the log and of snapshots.  format.c decides which one is in force.  The second has
- * libraftko's snapshot header, packed commands, commands in parts, alarms, and etcd's rule for
- * duplicate keys.  The third has a smaller jump after a restore, jumps to a given revision, and
- * imports.
+ * Storage formats of the log and of snapshots. replica/format.c decides which one is in use.
+ *
+ * Format 2 adds libraftko's snapshot header, several commands in one entry, commands that span
+ * several entries, alarms, and etcd's rule for duplicate keys in a transaction.
+ *
+ * Format 3 raises the revision by less after a restore, and adds --lowest-revision and imports.
  */
 #define FORMAT_FIRST	1
 #define FORMAT_LIBRARY	2
@@ -79,11 +82,11 @@ struct key {
 
 /**
  * struct lease - keys that are deleted unless a client renews the lease
- * @node: in the order of @until
- * @next: in the order of grants
- * @until: deadline by @now of struct store; local, and not in snapshots
+ * @node: in the store's tree of leases, sorted by @until
+ * @next: in the store's list of leases, in the order of their grants
+ * @until: deadline on this node's lease clock (@now of struct store); not in snapshots
  * @seen: log index of the grant or of the last renewal
- * @date: of that command, or 0; see struct command
+ * @date: wall-clock time of that grant or renewal in ms since 1970, or 0
  */
 struct lease {
 	struct node node;
@@ -95,7 +98,7 @@ struct lease {
 	int64_t date;
 };
 
-/* The first parts of a large command. */
+/* The parts received so far of a command that spans several log entries. */
 struct partial {
 	TAILQ_ENTRY(partial) next;
 	int64_t id, time;
@@ -138,7 +141,7 @@ struct store_counters {
  * @swept: store_sweep() continues this many versions after @first
  * @used: bytes of keys, versions and leases
  * @now: this node's lease clock, ms; the daemon advances it
- * @before_compaction: the last chance to read the old history; may be NULL
+ * @before_compaction: optional callback that can read the history before it is compacted
  */
 struct store {
 	int64_t revision, compacted;
@@ -188,10 +191,11 @@ struct record {
 
 /**
  * struct outcome - the result of a command
- * @is_void: it came too late: it had no effect, and may be proposed again
+ * @is_void: the command was discarded as stale. It had no effect, and may be proposed again
  * @failure: why it had no effect, or NULL.  After &too_old the replica must stop
- * @answer: of its operation.  Points into the store: use it before the next command
- * @has_alarm: the alarm that it names is active now, or was disarmed by it
+ * @answer: the response to its operation. Points into the store, so it is valid only until the
+ *	next command
+ * @has_alarm: the command's alarm is active now, or the command has disarmed it
  * @jumped: the revision has jumped, and the history is compacted
  */
 struct outcome {
@@ -206,7 +210,7 @@ struct outcome {
  * @end: empty for @key alone, one NUL for no upper bound
  * @visit: returns false to stop
  * @subtree: optional; replaces @visit for a whole subtree whose summary is valid at @revision
- * @context: for both
+ * @context: passed to @visit and @subtree
  */
 struct key_walk {
 	struct bytes key, end;
@@ -339,8 +343,8 @@ void triggers_reset(int64_t revision);
 
 /**
  * struct watch - the cursor
- * @revision: the first one that was not sent completely.  It does not advance without a backlog
- * @passed: versions of @revision that are behind the cursor
+ * @revision: the first revision that was not sent completely. It stays put while @backlog is 0
+ * @passed: the number of versions in @revision that were already sent or skipped
  * @backlog: events to send.  With BACKLOG_UNKNOWN, the history must be scanned to its end
  * @fragment: a large revision may be split into several responses
  * @is_split: the last response was a fragment, and the rest of @revision must follow

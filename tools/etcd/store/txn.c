@@ -21,7 +21,10 @@ struct deletion {
 	bool prev_kv;
 };
 
-/* Estimates without counting at the past revision, which could visit every later change. */
+/*
+ * Estimates the cost of a read at a past revision as the cost of a current read plus the number of
+ * changes since. An exact count could itself have to visit all of those changes.
+ */
 static int64_t past_range_cost(struct store *s, struct range r)
 {
 	int64_t changes = s->last - history_from(s, r.revision);
@@ -100,7 +103,10 @@ static bool compare_key(void *comparison, struct version *v)
 	return kv_is(c->request, &v->kv);
 }
 
-/* A comparison must hold for all keys in its range. A missing key has no value, and numbers 0. */
+/*
+ * A comparison must hold for all keys in its range. If the range has no key, a comparison of the
+ * value fails, and the version, the revisions and the lease compare as 0.
+ */
 static bool compare_holds(struct store *s, const struct compare *c)
 {
 	const struct key_value missing = {};
@@ -143,7 +149,10 @@ static const struct failure *put_check(const struct store *s, const struct put *
 	return p->lease && !lease_find(s, p->lease) ? &no_lease : NULL;
 }
 
-/* Checks either the puts or the ranges against the state.  etcd reports errors of puts first. */
+/*
+ * Checks the puts of @op against the store if @puts is set, and its range reads otherwise. These
+ * are separate passes because etcd reports the errors of puts first.
+ */
 static const struct failure *op_possible(const struct store *s, const struct op *op, bool puts)
 {
 	const struct failure *f = NULL;

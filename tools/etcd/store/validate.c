@@ -2,13 +2,17 @@
 /*
  * validate.c - the checks of an operation that do not depend on the store.
  *
- * Apply repeats them, so the set of valid operations is part of the format.
+ * Every replica repeats these checks when it applies a command, and all must agree. So changing
+ * which operations are valid needs a new storage format.
  */
 #include "store.h"
 
 #define WRITES_MAX	2048
 
-/* A put or a delete.  @hidden: it is in the other branch of a transaction. */
+/*
+ * A put or a delete in a transaction. @hidden is set while the opposite branch is being checked:
+ * only one branch runs, so writes in opposite branches cannot conflict.
+ */
 struct write {
 	struct bytes key, end;
 	bool is_put, hidden;
@@ -63,8 +67,9 @@ static const struct failure *op_valid(const struct op *op)
 }
 
 /*
- * The first format refuses any overlap with a put.  etcd overlooks a delete without an upper bound,
- * and a nested delete that follows a nested put.
+ * Whether two writes of one transaction cause a "duplicate key" error. In FORMAT_FIRST, any write
+ * that overlaps a put does. Later formats follow etcd, which allows two overlaps: a delete without
+ * an upper bound, and a nested delete that follows a nested put.
  */
 static bool conflicts(const struct write *earlier, const struct write *w, uint8_t format)
 {
@@ -94,7 +99,7 @@ static const struct failure *write_add(struct write_set *set, const struct op *o
 	return NULL;
 }
 
-/* In etcd's order: deletes, nested transactions, puts. */
+/* Checks a branch for duplicate keys in etcd's order: deletes, nested transactions, puts. */
 static const struct failure *branch_add(struct write_set *set, const struct list *branch)
 {
 	struct op **ops = (struct op **)branch->at;

@@ -21,7 +21,7 @@
 
 /**
  * struct shortcut - the remaining versions of a watch's range, for one response
- * @versions: in the order of the history, if @is_complete
+ * @versions: the versions found through the key index; in history order if @is_complete
  * @limit: with more versions than this, the history is scanned instead
  * @next: the first of @versions that may be ahead of the cursor
  */
@@ -32,7 +32,7 @@ struct shortcut {
 	bool is_tried, is_complete;
 };
 
-/* @w points to the key and the range end of @c. */
+/* The key and the range end of @c are not copied, so they must outlive @w. */
 void watch_init(struct watch *w, const struct store *s, const struct watch_create *c)
 {
 	const struct key *k;
@@ -54,7 +54,10 @@ void watch_init(struct watch *w, const struct store *s, const struct watch_creat
 	}
 	if (w->revision > s->revision)
 		return;
-	/* Clients reconnect with old revisions.  An unchanged single key needs no scan. */
+	/*
+	 * The watch starts at a past revision, as is usual after a reconnect. Scan the history,
+	 * unless the watch is for a single key that has not changed since then.
+	 */
 	k = key_find(s, w->key);
 	if (w->range_end.len || w->revision < s->compacted ||
 	    (k && k->newest->kv.mod_revision >= w->revision))
@@ -78,7 +81,10 @@ void watch_note(struct watch *w, const struct version *v, size_t position)
 	w->backlog += w->backlog < BACKLOG_UNKNOWN;
 }
 
-/* The history has changed without watch_note(), which was last called for revision @noted. */
+/*
+ * Makes @w scan the history, which has changed without calls of watch_note(), for example by
+ * loading a snapshot. @noted is the last revision for which watch_note() was called.
+ */
 void watch_rescan(struct watch *w, int64_t noted)
 {
 	if (!w->backlog && w->revision <= noted)
@@ -149,8 +155,9 @@ static size_t shortcut_next(struct shortcut *cut, const struct store *s, size_t 
 }
 
 /*
- * Returns the next response of @w, or NULL if it found no event.  The watch ends with a response
- * that is a cancellation.  Subtracts its work from @budget, and stops early when that is used up.
+ * Returns the next response of the watch @w, or NULL if no event was found. A response with
+ * @canceled set is the last one. The function subtracts its work from @budget, and stops early when
+ * the budget is used up.
  */
 struct watch_answer *watch_next(const struct store *s, struct watch *w, struct arena *a,
 				int64_t *budget)
