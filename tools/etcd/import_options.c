@@ -36,7 +36,7 @@ static const char usage[] =
 	"      --cancel              discard an unfinished import, and serve an empty store\n"
 	"  -h, --help\n";
 
-/* Indices in long_options.  An option of the destination follows that of the source. */
+/* Indices in long_options. Add DEST to a source option to get its --dest-* counterpart. */
 enum {
 	DEST = 1,
 	CACERT = 0, CERT = 2, KEY = 4, USER = 6, PASSWORD = 8, PLAINTEXT = 10, SKIP_VERIFY = 12,
@@ -105,7 +105,7 @@ static void password_complete(struct remote *r)
 	r->password = arena_print(&memory, "%s", rest);
 }
 
-/* @base is 0 or DEST. */
+/* @base selects the options to read: 0 for the source, DEST for the destination. */
 static void remote_configure(struct remote *r, int base, const char *endpoints)
 {
 	r->cacert = value_of(base + CACERT);
@@ -122,7 +122,10 @@ static void remote_configure(struct remote *r, int base, const char *endpoints)
 	password_complete(r);
 }
 
-/* A destination has a port, so a name with a colon is never taken for a file. */
+/*
+ * Exits with advice if the argument @word names a file, which is probably an etcd snapshot. An
+ * argument with a colon is never treated as a file, because it may be the destination's HOST:PORT.
+ */
 static void snapshot_file_refuse(const char *word)
 {
 	struct stat file;

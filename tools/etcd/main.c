@@ -67,7 +67,10 @@ static void catch_up_done(struct call *c, const struct outcome *o)
 	serving_start();
 }
 
-/* Starts a read barrier: after a start, the store may be older than clients have seen. */
+/*
+ * Starts a read barrier. After the daemon starts, its store may lack writes that clients have
+ * already seen, so it refuses requests until a barrier has completed.
+ */
 static void catch_up(void)
 {
 	if (!etcd.catching_up || barrier_in_flight)
@@ -80,11 +83,17 @@ static void privileged_setup(void)
 {
 	const struct passwd *user = options.user;
 
-	/* The helpers come first, so that they inherit neither the group nor a listener. */
+	/*
+	 * Fork the helper processes first, so that they inherit neither the descriptors of the Raft
+	 * group nor a listening socket.
+	 */
 	maintenance_init();
 	if (net_options.tls_files[TLS_CERT])
 		tls_init();
-	/* The options are valid.  The unit's start must not wait for the group, or for a quorum. */
+	/*
+	 * Report readiness to systemd now that the options are known to be valid. Starting the unit
+	 * must not block until the Raft group runs or has a quorum.
+	 */
 	notify_open();
 	notify_ready("waiting for the group %s, which is not running", etcd.group);
 	if (options.wait)
@@ -120,7 +129,10 @@ static void tick(void)
 	if (etcd.log.leader || !leader_seen)
 		leader_seen = now_ms;
 	timeouts = (now_ms - leader_seen) / etcd.log.election_timeout_ms;
-	/* A node that hears a leader may be replaying an old removal. */
+	/*
+	 * Believe that this node was removed only after five election timeouts without a leader. A
+	 * node that still has a leader may just be replaying an old removal from the log.
+	 */
 	is_removed |= etcd.log.flags & RAFTKO_REMOVED && timeouts >= 5;
 	catch_up();
 	listeners_resume();
@@ -186,7 +198,10 @@ int main(int argc, char **argv)
 	drain();
 	if (stop_signal)
 		return raise(stop_signal);
-	/* The next leader may discard an uncommitted removal, so exit with 1 to be restarted. */
+	/*
+	 * The removal of this node may be uncommitted, and the next leader may discard it. In that
+	 * case exit with status 1, so that the service manager restarts the daemon.
+	 */
 	if (etcd.log.applied < etcd.log.last)
 		errx(1, "node %u is being removed from the group", etcd.log.node);
 	errx(EXIT_REMOVED, "node %u was removed from the group", etcd.log.node);

@@ -62,7 +62,7 @@ enum {
 	OPT_MODE,
 	OPT_RETENTION,
 	OPT_PROGRESS,
-	OPT_TLS_FILE,	/* plus enum tls_file */
+	OPT_TLS_FILE,	/* first of one id per enum tls_file */
 };
 
 #define VALUED(name, id)	{ name, required_argument, NULL, id }
@@ -92,7 +92,10 @@ static const struct option long_options[] = {
 	{ "wait", no_argument, NULL, OPT_WAIT },
 	{ "help", no_argument, NULL, 'h' },
 	{ "version", no_argument, NULL, 'V' },
-	/* Abbreviations that a release accepted, and that would now be ambiguous. */
+	/*
+	 * An earlier release accepted these abbreviations. Newer options would make them ambiguous,
+	 * so they are listed explicitly.
+	 */
 	VALUED("a", 'a'), VALUED("l", 'l'), VALUED("li", 'l'), VALUED("lis", 'l'),
 	VALUED("list", 'l'), VALUED("liste", 'l'),
 	{}

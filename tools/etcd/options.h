@@ -7,7 +7,7 @@
 
 #include "api/api.h"
 
-/* The options for startup.  The others go straight to the layer that uses them. */
+/* The options that main.c needs at startup. The others are stored in the layers that use them. */
 struct options {
 	const char *password_file;
 	const struct passwd *user;
