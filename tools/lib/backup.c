@@ -161,7 +161,10 @@ static int note_session(struct copy *c, uint64_t id)
 	return 0;
 }
 
-/* Convert @len bytes of records in place, as a command's header is shorter in the backup. */
+/*
+ * Convert @len bytes of records from /dev/raft to the backup format, and write them.  This works in
+ * place, because a command's header is shorter in the backup.
+ */
 static int write_records(struct copy *c, size_t len)
 {
 	struct backup_info *info = &c->job->info;
@@ -190,7 +193,7 @@ static int write_records(struct copy *c, size_t len)
 		info->command_bytes += r.len;
 		info->term = MAX(info->term, r.term);
 	}
-	/* With new sessions, a second pass overwrites this one. */
+	/* Skip the write if new session ids were found: a second pass will write all commands. */
 	return c->n_ids > info->sessions ? 0 : write_buffer(c, out);
 }
 
@@ -251,9 +254,10 @@ static int copy_snapshot(struct copy *c, int fd)
 }
 
 /*
- * With retention the snapshot is empty, so all data is in the log. Include the commands before the
- * snapshot, if they are readable. Also extend the backup to the applied index, or a retry could
- * find that all commands up to the read barrier have been dropped.
+ * Handle a group with RetainEntries or RetainBytes.  Its snapshot is empty, so all data is in the
+ * log.  Include the commands before the snapshot's index, if they are still readable.  Also extend
+ * the backup to the applied index.  Otherwise a repeated copy could find that compaction has
+ * dropped every command up to the read barrier's index.
  */
 static void cover_retained(struct copy *c)
 {

@@ -16,7 +16,7 @@
 
 #define BACKUP_STATE_MACHINE	0x1	/* a state machine depends on the log */
 #define BACKUP_LOCAL		0x2	/* no quorum confirmed that the node was up to date */
-#define BACKUP_SESSIONS		0x4	/* commands carry their session id and number */
+#define BACKUP_SESSIONS		0x4	/* commands carry a session id and sequence number */
 
 #define BACKUP_WHY_LEN		256
 
@@ -26,7 +26,7 @@ struct backup_info {
 	uint32_t flags;			/* BACKUP_* */
 	uint64_t group_id;
 	uint64_t history;
-	uint64_t node_id;		/* the node on which it was taken */
+	uint64_t node_id;		/* the node on which the backup was taken */
 	uint64_t date_ms;		/* since 1970 */
 	uint64_t term;			/* the node's current term */
 	uint64_t last;			/* the last index that the backup covers */
@@ -35,26 +35,27 @@ struct backup_info {
 	uint64_t snapshot_bytes;
 	uint64_t commands;		/* number of commands after the snapshot */
 	uint64_t command_bytes;		/* their total length */
-	uint64_t log_size;		/* this and the next two: the node's settings */
+	/* The node's settings LogSize, RetainEntries and RetainBytes. */
+	uint64_t log_size;
 	uint64_t retain_entries;
 	uint64_t retain_bytes;
 	uint64_t sessions;		/* number of client sessions that the commands use */
 };
 
 enum backup_phase {
-	BACKUP_COMMANDS,	/* counts entries */
-	BACKUP_SNAPSHOT,	/* counts bytes */
-	BACKUP_CHECKSUM,	/* counts bytes */
+	BACKUP_COMMANDS,	/* progress is counted in entries */
+	BACKUP_SNAPSHOT,	/* progress is counted in bytes */
+	BACKUP_CHECKSUM,	/* progress is counted in bytes */
 };
 
 /**
  * struct backup_job - the arguments and results of backup_take()
- * @device: a /dev/raft that is attached to the group, opened with O_RDONLY | O_NONBLOCK.  Its
- *	position changes, and its records get sessions
+ * @device: a /dev/raft that is attached to the group, opened with O_RDONLY | O_NONBLOCK.  The
+ *	backup moves its file position, and sets RAFT_ATTACH_SESSIONS on it
  * @file: an empty regular file, open for reading and writing.  Its position does not change
  * @timeout_ms: how long to wait for a quorum
  * @local: do not ask a quorum, and copy the commands that this node has applied
- * @progress: optional
+ * @progress: an optional callback that reports the progress of each phase
  * @info: the header (out)
  * @why: after an error, its explanation (out)
  * @file_failed: the error concerns @file, not the group (out)
@@ -77,7 +78,7 @@ struct backup_job {
  */
 int backup_take(struct backup_job *job);
 
-/* The size of the whole file: a multiple of 512, and the SHA-256 of those bytes. */
+/* Return the size of the backup file: the contents, padded to 512-byte blocks, plus a SHA-256. */
 uint64_t backup_size(const struct backup_info *info);
 
 #endif /* _RAFT_BACKUP_H */

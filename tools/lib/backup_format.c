@@ -17,7 +17,10 @@
 
 #include "text.h"
 
-/* Low enough that no sum of sizes overflows, and that indexes and terms can still grow. */
+/*
+ * Limit on the sizes, indexes and terms in a header.  It is low enough that no sum of sizes
+ * overflows, and that indexes and terms can still grow after a restore.
+ */
 #define NUMBER_MAX	(1ULL << 54)
 #define NUMBERS		15
 

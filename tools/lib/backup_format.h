@@ -16,7 +16,7 @@
 
 #include "backup.h"
 
-#define BACKUP_MAGIC	"RAFTBAK"	/* and its NUL */
+#define BACKUP_MAGIC	"RAFTBAK"	/* the terminating NUL is part of the magic */
 #define BACKUP_VERSION	2
 #define BACKUP_BLOCK	512
 #define BACKUP_HASH	crypto_hash_sha256_BYTES
@@ -46,7 +46,8 @@ typedef int (*backup_command_fn)(void *arg, const struct backup_command *c, cons
  * @snapshot: optional; gets the snapshot in pieces, after the commands
  * @arg: for the callbacks
  * @info: the header (out)
- * @sessions: the ascending ids of @info.sessions (out).  Free them, also after an error
+ * @sessions: an ascending array of @info.sessions session ids (out).  The caller must free it, even
+ *	after an error
  * @pos: bytes read so far (out)
  * @why: explains an error, unless a callback returned it (out)
  * @hash: private

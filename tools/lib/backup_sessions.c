@@ -12,7 +12,7 @@
  */
 #include "backup_sessions.h"
 
-/* Returns 0 if no further session was opened before @index. */
+/* Return the next session id of the backup if that session was opened before @index, or else 0. */
 static u64 take_id(struct backup_sessions *s, u64 index)
 {
 	const struct backup_reader *r = s->reader;
@@ -38,7 +38,10 @@ int backup_sessions_pass(struct backup_sessions *s, const struct backup_command 
 	int err = 0;
 
 	for (u64 id; !err && (id = take_id(s, c->index));) {
-		/* In a damaged list, an id can be the index of a command. */
+		/*
+		 * A session id is the index of the entry that opened the session.  Skip an id that
+		 * collides with the previous command's index, as in a corrupt backup.
+		 */
 		if (id == s->index)
 			continue;
 		raft_client_session_open(&s->tables, id);

@@ -24,15 +24,20 @@ struct backup_sessions {
 
 /* Call after backup_read_header(). */
 void backup_sessions_init(struct backup_sessions *s, const struct backup_reader *reader);
-/* Pass @c to @append, after an empty command for each entry that must open a session before it. */
+/*
+ * Pass the command @c to @append.  Sessions may have been opened between the previous command and
+ * @c.  For each such session, first pass an empty command, which stands for the entry that opens
+ * the session.
+ */
 int backup_sessions_pass(struct backup_sessions *s, const struct backup_command *c,
 			 const void *data, backup_command_fn append, void *arg);
 /*
- * For a log that keeps no sessions: apply @c to @tables, and clear its session and number.  Returns
- * false if @c is to be omitted, because it opens a session, is a retry, or has a closed session.
+ * Prepare @c for a new log that has no sessions.  Update the session table in @tables, and clear
+ * the session id and sequence number of @c.  Returns false if the caller must omit @c, because it
+ * only opens a session, is a duplicate, or belongs to a closed session.
  */
 bool backup_sessions_strip(struct raft_tables *tables, struct backup_command *c);
-/* After the last command: the number of commands that may have lost their session. */
+/* Return how many commands may have been restored without their session id.  Call this last. */
 u64 backup_sessions_lost(const struct backup_sessions *s);
 
 #endif /* _RAFT_BACKUP_SESSIONS_H */

@@ -19,7 +19,8 @@
 #define ARRAY_LEN(a)		(sizeof(a) / sizeof((a)[0]))
 #define RAFT_CONF_KEYS_MAX	32	/* per section */
 #define RAFT_CONF_QUOTE		64
-#define SECRET_CHARS		32	/* a key has 43 characters, but may be truncated */
+/* A run of this many base64 characters may be a secret key, or a part of one (a key has 43). */
+#define SECRET_CHARS		32
 #define RAFT_CONF_ERRORS_MAX	100	/* more errors suggest the wrong kind of file */
 
 /* The types before VALUE_BOOL match the units of settings_table.h. */
@@ -31,9 +32,12 @@ enum value_type {
 	VALUE_USERS,		/* a Unix group; see raft_ioc_start.state_gid */
 	VALUE_BOOL,
 	VALUE_FLAG,		/* "off" sets the flag, "on" clears it */
-	VALUE_BOOTSTRAP,	/* all or majority, kept in the flags */
+	VALUE_BOOTSTRAP,	/* "all" or "majority"; stored as a flag */
 	VALUE_PATH,
-	VALUE_SECRET,		/* a key file's path; not echoed, in case it is the key */
+	/*
+	 * The path of a key file.  Errors never quote it, in case the user pasted the key itself.
+	 */
+	VALUE_SECRET,
 	VALUE_ADDR,
 };
 
@@ -594,7 +598,7 @@ static const struct raft_conf_peer *peer_find(const struct raft_conf *conf,
 	return NULL;
 }
 
-/* Listen together with [Peer] sections is risky but valid, so it does not count as an error. */
+/* Warn about a file with both Listen and [Peer] sections.  That is risky, but not an error. */
 static void listen_warn(struct parser *p)
 {
 	raft_conf_locate(p->err, p->conf, p->conf->listen_line);
@@ -687,7 +691,7 @@ static bool is_text(struct parser *p, const char *text, size_t len)
 	return false;
 }
 
-/* A line that was refused may look right, because of a character that editors do not show. */
+/* Point out invisible characters in a rejected line, which may look correct in an editor. */
 static void invisible_tell(struct parser *p, const char *line, size_t len)
 {
 	static const char * const invisible[][2] = {

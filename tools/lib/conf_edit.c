@@ -39,7 +39,7 @@ static bool line_next(struct line *l)
 	return *l->start;
 }
 
-/* If @s has @word and then @mark, return the text after them. */
+/* If @s begins with @word and @mark, ignoring blanks, return the text after them, or else NULL. */
 static const char *skip(const char *s, const char *word, char mark)
 {
 	s += strspn(s, BLANKS);

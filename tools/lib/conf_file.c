@@ -263,7 +263,10 @@ static bool addr_is(const struct raft_ioc_member *m, const struct sockaddr *sa)
 	       (!m->scope_id || m->scope_id == in6->sin6_scope_id);
 }
 
-/* Asks the interfaces, because ip_nonlocal_bind lets a socket bind to any address. */
+/*
+ * Is the address of @m assigned to a local interface?  A trial bind() would not tell, because
+ * ip_nonlocal_bind lets a socket bind to any address.
+ */
 static bool is_on_interface(const struct raft_ioc_member *m)
 {
 	struct ifaddrs *all, *a;

@@ -24,7 +24,7 @@ struct setting {
 	const char *key;
 	uint32_t bit;
 	uint64_t feature;
-	uint32_t flag;		/* the flag that disables it, or 0 for a number */
+	uint32_t flag;		/* the flag that turns the setting off; 0 if it is numeric */
 	size_t start;
 	size_t set;
 	size_t status;

@@ -67,7 +67,10 @@ uint64_t raft_ioc_feature_bits(int fd)
 	return raft_ioc_features(fd, &f) ? 0 : f.features;
 }
 
-/* Does raft_ioc_open_for() give a group's device?  A container may have one as its /dev/raft. */
+/*
+ * Is the device that raft_ioc_open_for() opens restricted to a single group?  In a container, even
+ * /dev/raft may be such a device.
+ */
 bool raft_ioc_is_confined(const char *group)
 {
 	int fd = raft_ioc_open_for(group, O_RDONLY);
@@ -436,7 +439,10 @@ uint64_t raft_ioc_fence_token(int fd)
 	return call(fd, RAFT_IOC_FENCE, &f) ? 0 : f.token;
 }
 
-/* Report this node's fitness, see struct raft_ioc_fit.  Returns 0 or a negative errno. */
+/*
+ * Tell the kernel whether this node is fit to become leader; see struct raft_ioc_fit.  Returns 0 or
+ * a negative errno.
+ */
 int raft_ioc_fit(int fd, uint32_t flags, uint32_t valid_ms)
 {
 	struct raft_ioc_fit f = {
@@ -455,7 +461,10 @@ int raft_ioc_override(int fd, struct raft_ioc_override *o)
 	return call(fd, RAFT_IOC_OVERRIDE, o);
 }
 
-/* Install a gate that lasts until @fd is closed.  Returns 0 or a negative errno. */
+/*
+ * Install a gate: a packet filter that blocks a floating IP address when the leader's lease ends.
+ * The gate lasts until @fd is closed.  Returns 0 or a negative errno.
+ */
 int raft_ioc_gate(int fd, struct raft_ioc_gate *gate)
 {
 	gate->size = sizeof(*gate);

@@ -5,7 +5,7 @@
 #ifndef _RAFT_NOTIFY_H
 #define _RAFT_NOTIFY_H
 
-/* Take over the manager's socket, so that no child program reports for the unit. */
+/* Read NOTIFY_SOCKET and unset it, so that child programs cannot notify the service manager. */
 void notify_open(void);
 /* Report that the start has succeeded, with a line for "systemctl status". */
 __attribute__((format(printf, 1, 2))) void notify_ready(const char *fmt, ...);

@@ -82,7 +82,10 @@ int offline_snapshot_read(int fd, const struct raft_snapshot_head *head, offline
 	for (u64 at = 0; !err && at < head->of.total; at += n) {
 		if (progress)
 			progress(at, head->of.total);
-		/* Stop at the end of the image, whose checksum is part of the snapshot id. */
+		/*
+		 * A snapshot begins with the image, which holds Raft's own metadata.  End a read at
+		 * the end of the image, because the snapshot id includes the checksum up to there.
+		 */
 		n = min_t(u64, CHUNK, (at < head->image ? head->image : head->of.total) - at);
 		err = raft_pread(fd, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n);
 		if (err)
@@ -96,7 +99,10 @@ int offline_snapshot_read(int fd, const struct raft_snapshot_head *head, offline
 	free(buf);
 	if (err)
 		return err;
-	/* A witness's snapshot has no id.  It is only an image, which has its own checksum. */
+	/*
+	 * A witness's snapshot has no id to verify.  It contains only Raft's own metadata (the
+	 * image), which has its own checksum.
+	 */
 	if (raft_snapshot_is_bare(&head->of))
 		return head->image == head->of.total ? 0 : -EILSEQ;
 	return raft_snapshot_id(image_crc, crc) == head->of.id ? 0 : -EILSEQ;

@@ -24,8 +24,9 @@ int offline_log_scan(int fd, struct raft_disk_scan *scan, offline_progress_fn pr
 int offline_snapshot_head(int fd, struct raft_snapshot_head *head);
 
 /*
- * Verify a complete snapshot: -EILSEQ if it is damaged.  @content gets the unverified pieces in
- * order, and no piece spans the end of the image.  @content and @progress may be NULL.
+ * Read and verify a complete snapshot.  Returns -EILSEQ if it is corrupt.  @content receives the
+ * pieces in order, before they are verified.  A piece holds either Raft's own metadata (the image)
+ * or the state machine's data, never both.  @content and @progress may be NULL.
  */
 int offline_snapshot_read(int fd, const struct raft_snapshot_head *head, offline_content_fn content,
 			  void *ctx, offline_progress_fn progress);

@@ -261,7 +261,9 @@ int raft_addr_parse(const char *text, struct raft_addr *addr)
 		host[len - 1] = '\0';
 		name++;
 	} else if (!scope) {
-		/* fd00::2:7000 could be an address without a port. */
+		/*
+		 * Require brackets, because fd00::2:7000 could also be an address without a port.
+		 */
 		return -EINVAL;
 	}
 	if (scope) {
