@@ -8,9 +8,12 @@
 
 #define TURN_MS		50
 #define CLOCK_EVERY	16		/* commands, at most */
-#define HELD_MAX	(1 << 20)	/* bytes of results that end a batch */
+#define HELD_MAX	(1 << 20)	/* a batch ends when its results exceed this size */
 
-/* A result that is too long is dropped.  An error would stop every replica at the same entry. */
+/*
+ * Collect the result that the apply callback writes.  Drop a result that is too long, but report
+ * success: a write error would stop every replica at the same entry.
+ */
 static ssize_t result_write(void *cookie, const char *data, size_t len)
 {
 	struct raftko *r = cookie;
@@ -45,8 +48,9 @@ static uint64_t hash_result(const struct raftko *r, uint64_t hash)
 }
 
 /*
- * Must the next command wait for another turn?  Reading the clock costs as much as a small command,
- * so the readings become rarer while the commands prove to be fast.
+ * Has this turn of the event loop used up its time, or its memory for results?  Reading the clock
+ * costs as much as applying a small command.  So the more commands fit into the turn, the less
+ * often the clock is read.
  */
 static bool turn_is_over(struct raftko *r)
 {
@@ -104,7 +108,10 @@ RKO_INLINE void apply_command(struct raftko *r, struct rko_applied *a,
 		rko_outcome_deliver(r, a, r->result);
 }
 
-/* An earlier turn, or a resumed state, may already include some of the commands. */
+/*
+ * Apply the @count commands that are packed into one entry.  Skip the first r->parts commands,
+ * which were applied in an earlier turn of the loop or before raftko_resume().
+ */
 static void apply_packed(struct raftko *r, struct rko_applied *a, struct raftko_command *c,
 			 uint32_t count)
 {
@@ -187,7 +194,10 @@ static bool apply_records(struct raftko *r)
 		if (record->flags == RAFT_RECORD_SNAPSHOT) {
 			if (r->held.len)
 				return false;
-			/* The snapshot may be newer than its record, so drop later records. */
+			/*
+			 * The node's snapshot may be newer than this record says, and may cover the
+			 * records that follow in the buffer.  Drop those records.
+			 */
 			rd->len = 0;
 			rko_snapshot_load(r);
 			return false;
@@ -216,7 +226,10 @@ static void apply_batch(struct raftko *r)
 		rd->at = 0;
 		rd->len = MAX(len, 0);
 	}
-	/* The cursor has also passed the entries without a record, which barriers wait for. */
+	/*
+	 * read() skips entries such as no-ops, but a barrier may wait for the index of one.  So
+	 * take the applied index from the file position, which has moved past those entries.
+	 */
 	if (apply_records(r))
 		r->applied = r->log->seek(r, 0) - 1;
 	if (r->held.len)

@@ -26,7 +26,10 @@ static void read_ended(struct raftko *r, const struct rko_job *job, int asked)
 			rko_request_end(r, q, (struct raftko_reply){ .index = q->index });
 			continue;
 		}
-		/* The state machine may have restarted since a client's last barrier. */
+		/*
+		 * Forget the progress that this client has cached.  The node's state machine may
+		 * have restarted since the last barrier, and may be at a lower index now.
+		 */
 		if (rko_is_client(r) && !rko_first(r, RKO_CONFIRMED)) {
 			rko_job_ended(r, &r->jobs[RKO_JOB_PROGRESS]);
 			r->reported = 0;
@@ -42,7 +45,10 @@ static void confirm(struct raftko *r, struct rko_job *jobs, int n_jobs, int wait
 	uint64_t newest_running = 0;
 	struct rko_request *q;
 
-	/* Only the first idle job may start, so a failing call is not repeated by more threads. */
+	/*
+	 * Collect the finished calls, and find the first idle job.  Only that job may start a call,
+	 * so no other thread repeats a failed call while the job backs off.
+	 */
 	for (struct rko_job *job = jobs; job < jobs + n_jobs; job++) {
 		if (job->request && rko_job_ended(r, job))
 			read_ended(r, job, asked);
@@ -90,7 +96,10 @@ void rko_barrier_turn(struct raftko *r)
 	confirm(r, &r->jobs[RKO_JOB_LEASE], 1, RKO_LEASE, RKO_LEASE_ASKED, RAFT_READ_LEASE);
 	while (!r->error && !r->resuming && (q = rko_first(r, RKO_CONFIRMED))) {
 		if (rko_is_client(r) ? !machine_has_applied(r, q->index) : q->index > r->applied) {
-			/* An entry without a record causes no event while the log is full. */
+			/*
+			 * Poll with a timer.  While the log is full, the device signals no event
+			 * for an entry that read() skips, such as a no-op.
+			 */
 			rko_wake_at(r, r->now + RKO_RETRY_MS);
 			break;
 		}

@@ -52,7 +52,7 @@ static const struct raft_record *read_record(struct raftko *r, uint64_t index)
 
 	r->buffer = r->buffer ?: malloc(RKO_BUFFER);
 	record = (const void *)r->buffer;
-	/* Forked clients share the cursor, and may move it between the two calls. */
+	/* Retry, as a forked client may move the shared file position between seek and read. */
 	for (int i = 0; record && !found && i < READ_ATTEMPTS; i++) {
 		r->log->seek(r, index);
 		found = r->log->read(r, r->buffer, RKO_BUFFER) > 0 && !record->flags &&
@@ -71,7 +71,10 @@ static bool record_has(const struct raft_record *record, const struct rko_reques
 	       !memcmp((const char *)record + record->size + skip, q->data, q->len);
 }
 
-/* The kernel treats any command with a used number as a retry. Check that against the log. */
+/*
+ * Has another proposal used the sequence number of @q in its session?  The kernel treats any
+ * command with a used sequence number as a retry, so compare @q with the entry in the log.
+ */
 static bool number_was_taken(struct raftko *r, const struct raft_ioc_propose *call,
 			     const struct rko_request *q)
 {
@@ -140,7 +143,10 @@ void rko_client_turn(struct raftko *r)
 		rko_request_move(r, q, RKO_SENT);
 }
 
-/* Propose the first rejected command again.  Its session rejects it again, but with a reason. */
+/*
+ * Find out why a command was rejected by its session.  Propose the command again with the blocking
+ * ioctl, which tells whether the command was a duplicate or the session is closed.
+ */
 void rko_client_ask_rejected(struct raftko *r)
 {
 	struct rko_job *job = &r->jobs[RKO_JOB_PROPOSE];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR MIT */
 /*
- * container.h - finds the device, and explains a container's failures.  raftctl uses it too.
+ * container.h - opens the device, and explains errors in containers.  Shared with raftctl.
  */
 #ifndef _RAFTKO_CONTAINER_H
 #define _RAFTKO_CONTAINER_H

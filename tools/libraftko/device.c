@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR MIT
 /*
- * device.c - opening a group on /dev/raft.  Older modules work, without their missing features.
+ * device.c - opening a group on /dev/raft.  Features that an older module lacks are not used.
  */
 #include "internal.h"
 

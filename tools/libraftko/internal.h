@@ -22,23 +22,32 @@
 
 #define RKO_BUFFER	(RAFT_COMMAND_MAX + 4096)	/* holds the largest record */
 #define RKO_RETRY_MS	50
-#define RKO_FIT_MS	30000		/* a report of fitness expires after this time */
+/* A report that this node is fit to become leader expires after this time. */
+#define RKO_FIT_MS	30000
 #define RKO_NEVER	UINT64_MAX
-#define RKO_TOO_LONG	UINT32_MAX	/* length of a result beyond RAFTKO_RESULT_MAX */
+/* This length marks a result that was dropped because it exceeded RAFTKO_RESULT_MAX. */
+#define RKO_TOO_LONG	UINT32_MAX
 
-/* Request flags for the stored sessions of the Python package. */
-#define RKO_FIRST_ATTEMPT	0x10000	/* -EEXIST if another proposal has used the number */
-#define RKO_INDEX_ONLY		0x20000	/* a barrier does not wait for the state machine */
+/* Private request flags.  The Python package needs them for the sessions that it stores. */
+
+/*
+ * The command is not a retry.  Fail with -EEXIST if another proposal has already used the same
+ * sequence number in this session.
+ */
+#define RKO_FIRST_ATTEMPT	0x10000
+/* The read barrier only fetches the read index, and does not wait for the state machine. */
+#define RKO_INDEX_ONLY		0x20000
 
 /**
  * struct rko_log - the replicated log: /dev/raft, or the mock in test_log.c
  * @call: like ioctl(), but returns a negative errno
  * @read: like read(), but returns a negative errno
  * @seek: moves the cursor unless @index is 0, and returns the cursor
- * @blocks: @call may sleep.  Otherwise it returns -EINPROGRESS, and is repeated
+ * @blocks: true if @call may sleep.  If false, @call returns -EINPROGRESS instead of sleeping, and
+ *	the library repeats the call later
  * @verify: optional: compares the hash of an entry's results with that of other replicas
- * @after_turn: optional
- * @close: optional
+ * @after_turn: optional: runs at the end of each turn of the event loop
+ * @close: optional: is called by raftko_close()
  */
 struct rko_log {
 	int (*call)(struct raftko *r, unsigned long request, void *arg);
@@ -52,13 +61,14 @@ struct rko_log {
 
 /**
  * struct rko_request - an unfinished request
- * @link: in the list that @stage names
- * @options: the caller's
- * @deadline: by rko_now()
- * @serial: of its proposal, at RKO_SENT; of the first RAFT_IOC_READ that may answer a barrier
- * @index: of a barrier, at RKO_CONFIRMED
- * @part: position in its packed entry, at RKO_SENT
- * @maybe_hidden: a snapshot may include the command, at RKO_REJECTED
+ * @link: links the request into the list of its @stage
+ * @options: a copy of the caller's options
+ * @deadline: when the request times out, on the clock of rko_now()
+ * @serial: for a command at RKO_SENT, the serial number that the kernel gave its proposal.  For a
+ *	barrier, the serial number of the first RAFT_IOC_READ call that may answer it
+ * @index: at RKO_CONFIRMED, the log index that the barrier waits for
+ * @part: at RKO_SENT, the command's position in an entry that packs several commands
+ * @maybe_hidden: at RKO_REJECTED, the command may have been applied as part of a loaded snapshot
  */
 struct rko_request {
 	TAILQ_ENTRY(rko_request) link;
@@ -74,7 +84,7 @@ struct rko_request {
 
 enum rko_stage {
 	RKO_QUEUED,		/* commands that the kernel has not accepted yet */
-	RKO_SENT,		/* accepted commands, by serial */
+	RKO_SENT,		/* commands that the kernel has accepted, in serial order */
 	RKO_BARRIER,		/* barriers that wait for the next RAFT_IOC_READ */
 	RKO_BARRIER_ASKED,	/* barriers whose RAFT_IOC_READ has begun, by serial */
 	RKO_LEASE,		/* the same two stages, for barriers with RAFTKO_LEASE */
@@ -95,9 +105,9 @@ union rko_ioctl {
 
 /**
  * struct rko_job - an ioctl that may sleep
- * @request: its number, 0 while the job is idle
+ * @request: the ioctl number, or 0 while the job is idle
  * @arg: its argument
- * @memory: from malloc(), for pointers in @arg
+ * @memory: a buffer from malloc() that the pointers in @arg refer to
  * @error: its outcome
  * @retry_at: the job is not ready again before this time
  * @serial: numbers the calls of RAFT_IOC_READ in the order of their start
@@ -119,7 +129,10 @@ enum {
 	RKO_JOB_PROGRESS, RKO_JOB_BARRIER, RKO_JOBS = RKO_JOB_BARRIER + RKO_BARRIER_JOBS
 };
 
-/* The last result of a session.  @digest identifies its command, and is 0 after a snapshot. */
+/*
+ * The result of a session's last command.  @digest is a hash of that command, or 0 if the result
+ * was loaded from a snapshot.
+ */
 struct rko_result {
 	LIST_ENTRY(rko_result) bucket;
 	TAILQ_ENTRY(rko_result) age;
@@ -142,11 +155,12 @@ struct rko_results {
 /**
  * struct rko_proposals - state of propose.c
  * @incarnation: the boot of the node that numbered the commands at RKO_SENT
- * @unrecorded: proposals up to this serial may be decided without a record
- * @skipped: proposals up to this serial may be hidden in a snapshot that was loaded
+ * @unrecorded: proposals up to this serial may end without a record from read()
+ * @skipped: proposals up to this serial may have been applied as part of a loaded snapshot
  * @decided: proposals up to this serial were decided before the current status was read
- * @refused: why the first queued command has to wait
- * @oversized_at: when that command counts as too large for the empty log, or 0
+ * @refused: the negative errno that makes the first queued command wait, or 0
+ * @oversized_at: if the empty log still refuses that command at this time, the command fails as too
+ *	large; 0 if unset
  */
 struct rko_proposals {
 	uint64_t incarnation, unrecorded, skipped, decided;
@@ -163,14 +177,14 @@ struct rko_proposals {
  * @inspected: index of the last snapshot that was checked for being empty
  * @stuck_at: when the snapshot in progress counts as stuck, or 0
  * @done_fd: eventfd that raftko_saved() writes
- * @fd: of @file
+ * @fd: the descriptor of @file
  * @refusals: how often the kernel was too busy for @file
  * @lacking_room: the free disk space, in bytes, that was too small for the last save
  * @probe_at: until this time, a save needs more room than @lacking_room
- * @probe_ms: the last such pause, or 0
+ * @probe_ms: the length of the last pause until @probe_at, or 0
  * @later: the state machine is still writing @file
- * @has_header: @file is not raw
- * @requested: by raftko_snapshot()
+ * @has_header: @file begins with the library's header
+ * @requested: raftko_snapshot() was called, or a failed snapshot must be retried
  * @empty: the node's snapshot has no state
  * @failing: the last attempt failed, or the current one is stuck
  */
@@ -199,9 +213,9 @@ struct rko_reading {
 
 /**
  * struct rko_applied - an applied command, for outcome.c
- * @serial: of its proposal if this incarnation of this node made it, else 0
- * @digest: of a command in a session
- * @len: of its result
+ * @serial: the serial of its proposal, or 0 unless this node proposed it in its current incarnation
+ * @digest: a hash of the command, set only if the command belongs to a session
+ * @len: the length of the command's result
  * @ends_entry: it is the last command of its entry
  */
 struct rko_applied {
@@ -210,13 +224,19 @@ struct rko_applied {
 	bool ends_entry;
 };
 
-/* The commands that wait for the state machine's commit: each struct rko_applied and its result. */
+/*
+ * Results that are held back until the state machine's commit callback has run.  For each command,
+ * @data has a struct rko_applied followed by the result.
+ */
 struct rko_held {
 	char *data;
 	size_t len, room;
 };
 
-/* The last call of a thread that owner.c refused.  The address identifies the thread. */
+/*
+ * Thread-local state: the handle on which this thread's last call was refused, and the reason.  The
+ * address of the structure also serves as the thread's id.
+ */
 struct rko_thread {
 	const struct raftko *refused;
 	const char *why;
@@ -225,8 +245,8 @@ struct rko_thread {
 /**
  * struct rko_owner - state of owner.c
  * @thread: the thread that is inside a call, or NULL
- * @forks: rko_forks in the process that may use the handle
- * @claim: in memory that forks share; set by the first process that runs the handle
+ * @forks: the value of the fork counter rko_forks in the process that may use the handle
+ * @claim: a flag shared with forked processes; the first one to run the event loop sets it
  * @has_run: this process, or an ancestor before the fork, has set @claim
  * @lock: the open lock file, or -1
  * @input: the stream of a snapshot that is being read, or NULL
@@ -261,28 +281,29 @@ struct rko_call {
  * @epoll: raftko_fd(): watches @dev, @wake and @timer
  * @features: RAFT_FEATURE_*
  * @status: as of the last event of @dev or @timer
- * @now: when this turn began
+ * @now: when the current turn (iteration) of the event loop began
  * @wake_at: when the next turn is due
  * @timer_at: when @timer fires
  * @deadline: no request expires earlier
  * @history: the history that the state belongs to, 0 if unknown
  * @applied: the state includes all entries up to this index
  * @parts: number of commands of the next entry that the state also includes
- * @reported: the last index given to RAFT_IOC_APPLIED; for a client, by the node's state machine
+ * @reported: the last index given to RAFT_IOC_APPLIED.  In a client, the last index that the node's
+ *	state machine is known to have applied
  * @load_at: the snapshot was unreadable: when to try again
  * @told_term: the term last passed to leader_changed; likewise @told_leader
  * @again: another turn is needed at once
  * @ended: the group has stopped or failed
  * @resuming: the position of raftko_resume() is not verified yet
- * @fit: as last reported to the kernel; the report is repeated at @renew_at
+ * @fit: whether the node is fit to lead, as last told to the kernel; renewed at @renew_at
  * @undated: a stack of the requests since the last turn, which have no deadline yet
  * @posted: calls that another thread has left for the next turn, see loop.c
  * @loading: the stream that the state machine is loading, or NULL.  It ends at @loading_index
  * @error: the first fatal error; never cleared
  * @buffer: RKO_BUFFER bytes, for entries that are packed or compared, and snapshots
  * @spare: a stack of ended requests, for reuse
- * @read_serial: of the last RAFT_IOC_READ for barriers
- * @result_stream: apply writes to it, and so to @result
+ * @read_serial: the serial number of the last RAFT_IOC_READ call for barriers
+ * @result_stream: the stream that the apply callback writes to; the bytes go to @result
  * @replay_end: the last index of the log at the start; 0 after raftko_resume() or the first commit
  */
 struct raftko {
@@ -378,7 +399,10 @@ int rko_stream_check_open(struct raftko *r, FILE **stream, int fd, const char *c
 
 #define RKO_NESTED	1
 
-/* Begin a public call.  Returns 0, RKO_NESTED inside another call of this thread, or an error. */
+/*
+ * Take the handle at the start of an API function.  Returns 0, RKO_NESTED if this thread is already
+ * inside an API function on the handle, or a negative errno.
+ */
 static inline int rko_enter(struct raftko *r)
 {
 	struct rko_thread *inside = NULL;
@@ -391,7 +415,7 @@ static inline int rko_enter(struct raftko *r)
 	return inside == &rko_self ? RKO_NESTED : rko_owner_busy(r);
 }
 
-/* End a public call, and return @result.  @entered is the value of rko_enter(). */
+/* Release the handle, and return @result.  @entered is the return value of rko_enter(). */
 static inline int rko_leave(struct raftko *r, int entered, int result)
 {
 	if (!entered)

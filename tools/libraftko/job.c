@@ -105,7 +105,9 @@ void rko_job_start(struct raftko *r, struct rko_job *job, unsigned long request)
 	sem_post(&job->worker->start);
 }
 
-/* Returns true once for each start, with the outcome in job->error and job->arg. */
+/*
+ * Returns true once when the job's ioctl has finished.  job->error and job->arg hold its outcome.
+ */
 bool rko_job_ended(struct raftko *r, struct rko_job *job)
 {
 	if (!job->request || r->error)

@@ -11,7 +11,10 @@
 #include <sys/timerfd.h>
 #include <time.h>
 
-/* The device reports no events while it is not writable, and none for a new snapshot. */
+/*
+ * Poll the status at this interval, because some changes cause no event.  The device signals no
+ * event for a new snapshot, and none while it is not writable.
+ */
 #define POLL_MS		500
 #define SOURCES		4
 
@@ -26,7 +29,7 @@ uint64_t rko_now(void)
 	return now.tv_sec * 1000ull + now.tv_nsec / 1000000;
 }
 
-/* Ask for another turn. */
+/* Schedule another turn of the event loop at once. */
 void rko_wake(struct raftko *r)
 {
 	if (!r->again && !r->in_turn)
@@ -34,7 +37,10 @@ void rko_wake(struct raftko *r)
 	r->again = true;
 }
 
-/* Ask for a turn at @time.  Each turn until then must ask again. */
+/*
+ * Schedule a turn of the event loop for @time.  Each turn resets the wake-up time, so the caller
+ * must repeat this call in every turn until @time.
+ */
 void rko_wake_at(struct raftko *r, uint64_t time)
 {
 	r->wake_at = MIN(r->wake_at, time);
@@ -127,7 +133,10 @@ static void take_posted(struct raftko *r)
 		r->saving.requested = true;
 }
 
-/* A void function cannot return -EBUSY, so queue the call if another thread has the handle. */
+/*
+ * Carry out raftko_stop() or raftko_snapshot().  Both return void, so they cannot fail with -EBUSY
+ * if another thread is using the handle.  In that case, queue the call for the event loop.
+ */
 static void post(struct raftko *r, unsigned int call)
 {
 	int entered = rko_enter(r);
@@ -172,7 +181,10 @@ static void turn_or_abort(struct raftko *r)
 {
 	if (!r->error)
 		turn(r);
-	/* Check after the turn, which may have consumed the posting thread's wake-up. */
+	/*
+	 * Handle the calls that other threads have queued.  Do so after turn(), which may have
+	 * consumed the wake-up event for such a call.
+	 */
 	if (r->posted) {
 		take_posted(r);
 		eventfd_write(r->wake, 1);
@@ -198,7 +210,7 @@ int raftko_process(struct raftko *r)
 
 int raftko_fd(const struct raftko *r)
 {
-	/* An inherited client must not wait on its parent's event loop. */
+	/* After fork(), give the child's client its own epoll instance instead of the parent's. */
 	if (r->owner.forks != rko_forks)
 		rko_owner_check((struct raftko *)r);
 	return r->epoll;
@@ -255,7 +267,10 @@ static void call_done(void *arg, const struct raftko_reply *reply)
 		call->reply = (struct raftko_reply){ RAFTKO_DONE_NO_RESULT, -ENOMEM, 0, "" };
 }
 
-/* Each thread has its own reply, because the next thread may enter before the reply is read. */
+/*
+ * Find or allocate this thread's buffer for the reply of raftko_call().  With a shared buffer,
+ * another thread's call could overwrite the reply before this thread has read it.
+ */
 static struct rko_call *call_of_thread(struct raftko *r)
 {
 	struct rko_call *call;

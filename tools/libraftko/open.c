@@ -26,7 +26,7 @@ int rko_fail(struct raftko *r, int error, const char *format, ...)
 	return error;
 }
 
-/* Explain why a single call fails. */
+/* Set the message for raftko_why(), and return @error.  The handle stays usable. */
 int rko_refuse(struct raftko *r, int error, const char *format, ...)
 {
 	va_list args;
@@ -58,7 +58,10 @@ const char *raftko_why(const struct raftko *r)
 	return rko_self.refused == r ? rko_self.why : r->why;
 }
 
-/* Copy a structure that begins with its size, from an older or a newer program. */
+/*
+ * Copy a structure whose first field is its size.  The program may have been built with an older or
+ * newer raftko.h: missing fields become zero, and unknown fields must be zero.
+ */
 int rko_copy_sized(void *to, size_t size, const void *from, size_t min_size)
 {
 	size_t given = *(const size_t *)from;
@@ -88,14 +91,14 @@ int raftko_set_flags(struct raftko *r, uint64_t flags)
 {
 	int entered;
 
-	/* Some programs set the flags for each command. */
+	/* Keep a call that changes nothing cheap: some programs make one for each command. */
 	if (flags == r->machine.flags)
 		return 0;
 	entered = rko_enter(r);
 	return entered < 0 ? entered : rko_leave(r, entered, set_flags(r, flags));
 }
 
-/* Find a wrong directory now, and not when the log is nearly full. */
+/* Create a test file, so that an unusable directory fails at open, not at the first snapshot. */
 static int set_snapshot_dir(struct raftko *r, const char *dir)
 {
 	FILE *file;
@@ -176,8 +179,9 @@ int rko_create(struct raftko **out, const struct raftko_machine *m, void *state)
 int rko_start(struct raftko *r)
 {
 	/*
-	 * The device is nearly always writable, so EPOLLOUT yields an edge for each wake-up.  That
-	 * includes a new leader, and a proposal that is decided without a record.
+	 * The device is nearly always writable, so edge-triggered EPOLLOUT fires whenever the
+	 * kernel wakes the device's waiters.  The library thus also notices changes that leave
+	 * nothing to read, such as a new leader or a rejected proposal.
 	 */
 	watch(r, r->dev, rko_is_client(r) ? EPOLLOUT : EPOLLIN | EPOLLOUT | EPOLLPRI);
 	if (!r->error && !rko_status_refresh(r))
@@ -186,8 +190,9 @@ int rko_start(struct raftko *r)
 }
 
 /*
- * Give an inherited client its own event loop.  It keeps the device, and shares its cursor.
- * The parent's requests are not freed, because another thread may have been changing them.
+ * After fork(), give the child's copy of a client its own event loop.  The child keeps the open
+ * device, and so shares the file position with the parent.  The parent's requests are not freed,
+ * because another thread may have been changing them during the fork.
  */
 void rko_renew_client(struct raftko *r)
 {
@@ -258,7 +263,9 @@ void raftko_close(struct raftko *r)
 	close(r->wake);
 	close(r->timer);
 	close(r->saving.done_fd);
-	/* After a fork in the middle of a call, the lists may be inconsistent. */
+	/*
+	 * A child that was forked during an API call may have inconsistent lists, so it leaks them.
+	 */
 	if (!inherited || !r->owner.thread)
 		free_memory(r);
 }

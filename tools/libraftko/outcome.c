@@ -19,7 +19,11 @@ static void publish(struct raftko *r, const struct rko_applied *a, const char *d
 
 void rko_outcome_deliver(struct raftko *r, const struct rko_applied *a, const char *result)
 {
-	/* An old module does not tell which commands belong to a session. */
+	/*
+	 * Another process may be waiting for the result of a command from this node that matches no
+	 * request here.  It may also wait for a session's command from any node.  An old module
+	 * does not report sessions, so assume then that the command has one.
+	 */
 	bool is_awaited = a->serial ? !rko_propose_applied(r, a, result) :
 			  !(r->features & RAFT_FEATURE_RECORD_SESSIONS);
 
@@ -53,7 +57,11 @@ void rko_outcome_hold(struct raftko *r, const struct rko_applied *a, const char 
 	held->len = len;
 }
 
-/* A replay applies commands twice to a stored state, unless a snapshot has replaced that state. */
+/*
+ * Warn if a program that stores its own state did not call raftko_resume().  The log is then
+ * replayed, so old commands are applied twice.  Do not warn if a snapshot has first replaced the
+ * stored state.
+ */
 static void warn_of_replay(struct raftko *r)
 {
 	const struct rko_applied *first = (const void *)r->held.data;

@@ -20,7 +20,9 @@
 __thread struct rko_thread rko_self;
 unsigned int rko_forks;
 
-/* Protects the list, the pointers to snapshot streams, and a handle that moves to this process. */
+/*
+ * Protects @handles and their snapshot stream pointers, and the takeover of a handle after fork().
+ */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static LIST_HEAD(, raftko) handles;
 static int atfork_error;
@@ -35,7 +37,7 @@ static void unlock_owners(void)
 	pthread_mutex_unlock(&mutex);
 }
 
-/* Set saving.file or owner.input, which a fork in any thread may use. */
+/* Set saving.file or owner.input under the mutex, because the fork handlers use both pointers. */
 void rko_stream_set(FILE **stream, FILE *file)
 {
 	lock_owners();
@@ -53,7 +55,10 @@ void rko_stream_close(FILE **stream)
 	fclose(file);
 }
 
-/* Fail if @callback has closed the stream, whose descriptor was @fd.  Avoid a double free. */
+/*
+ * Fail if the program's @callback has closed the stream, whose descriptor was @fd.  Then also clear
+ * *@stream, so that the library does not free the stream a second time.
+ */
 int rko_stream_check_open(struct raftko *r, FILE **stream, int fd, const char *callback)
 {
 	if (fcntl(fd, F_GETFD) >= 0)
@@ -62,7 +67,10 @@ int rko_stream_check_open(struct raftko *r, FILE **stream, int fd, const char *c
 	return rko_fail(r, -EBADF, "%s has closed its stream: leave that to the library", callback);
 }
 
-/* Flush, as the child may go on using the stream. Skip a stream that another thread is using. */
+/*
+ * Flush a snapshot stream before fork(), because the child may go on using the stream.  Skip a
+ * stream that another thread has locked.
+ */
 static void flush_if_idle(FILE *file)
 {
 	if (!file || ftrylockfile(file))
@@ -83,8 +91,9 @@ static void forking(void)
 }
 
 /*
- * A child may outlive a replica.  Its copy of the lock file would keep the next replica from
- * starting, and its copies of the device would keep the node unfit with an expired report.
+ * Runs in the child after fork().  Close the descriptors of running replicas, because the child may
+ * outlive its parent.  An open lock file would keep the next replica from starting.  An open device
+ * would preserve the parent's expired fitness report, and so keep the node unfit to lead.
  */
 static void forked(void)
 {
@@ -151,7 +160,7 @@ int rko_owner_lock(struct raftko *r, const char *path)
 	return 0;
 }
 
-/* r->why belongs to the thread that is inside a call, so the reason is kept for each thread. */
+/* Store the error message in thread-local memory, because another thread may be using r->why. */
 static int refuse(struct raftko *r, int error, const char *why)
 {
 	rko_self = (struct rko_thread){ r, why };
@@ -169,7 +178,10 @@ static int refuse_process(struct raftko *r)
 		      "this node runs in another process since fork(): open a client in this one");
 }
 
-/* The slow path of rko_enter(): the handle was inherited, or has not run yet. */
+/*
+ * Check that this process may use the handle.  rko_enter() calls this only after a fork(), or if
+ * the handle's event loop has not run yet.
+ */
 int rko_owner_check(struct raftko *r)
 {
 	struct rko_owner *owner = &r->owner;
@@ -181,8 +193,9 @@ int rko_owner_check(struct raftko *r)
 	} else if (rko_is_client(r) &&
 		   (owner->has_run || *owner->claim || owner->thread || !r->pending_bytes)) {
 		/*
-		 * The child gets its own client. A new client with unsent requests is excluded,
-		 * because only one process may send them.
+		 * Turn the child's copy into an independent client.  This is not done for a client
+		 * that has queued requests but has never run its loop, because those requests must
+		 * be kept, and only one process may send them.
 		 */
 		rko_renew_client(r);
 		owner->thread = NULL;
@@ -196,7 +209,10 @@ int rko_owner_check(struct raftko *r)
 	return is_ours ? 0 : refuse_process(r);
 }
 
-/* Claim the handle before its first turn. Of all processes with a copy, only one succeeds. */
+/*
+ * Bind the handle to this process before the event loop first runs.  If fork() has copied the
+ * handle, only the first process to get here succeeds.
+ */
 int rko_owner_claim(struct raftko *r)
 {
 	lock_owners();
@@ -209,7 +225,10 @@ void rko_owner_free(struct raftko *r, bool inherited)
 {
 	lock_owners();
 	LIST_REMOVE(r, owner.link);
-	/* A child that was forked before the first turn still has the file open. */
+	/*
+	 * Unlock explicitly.  close() would not release the lock if a child still has the file
+	 * open, as one does that was forked before the event loop first ran.
+	 */
 	if (r->owner.has_run && !inherited)
 		flock(r->owner.lock, LOCK_UN);
 	close(r->owner.lock);

@@ -27,7 +27,11 @@ static uint64_t last_serial(struct raftko *r)
 	return q ? q->serial : 0;
 }
 
-/* For a replica's command that is queued or got no record: was it certainly never applied? */
+/*
+ * Is it certain that the command @q was never applied?  It must be a first attempt, and no loaded
+ * snapshot may include it.  Call this only for a replica's command that is still queued, or for
+ * which read() returned no record.
+ */
 bool rko_propose_is_new(const struct rko_request *q)
 {
 	return q->options.flags & RKO_FIRST_ATTEMPT && (q->stage == RKO_QUEUED || !q->maybe_hidden);
@@ -49,7 +53,10 @@ static bool answer_retry(struct raftko *r, struct rko_request *q)
 	return true;
 }
 
-/* Find the last decided proposal among those that may get no record, by bisection. */
+/*
+ * Some proposals never show up in read(), such as duplicates within a session.  Find the last such
+ * proposal that the kernel has decided, by a binary search over the serial numbers.
+ */
 void rko_propose_poll_decided(struct raftko *r)
 {
 	struct raft_ioc_wait wait = { sizeof(wait), RAFT_WAIT_SERIAL };
@@ -69,7 +76,10 @@ void rko_propose_poll_decided(struct raftko *r)
 	}
 }
 
-/* All proposals up to @serial are decided, and no more records will come for them. */
+/*
+ * Handle the sent commands up to @serial that never showed up in read().  The caller knows that the
+ * kernel has decided them all, and that no more records will come for them.
+ */
 void rko_propose_unrecorded(struct raftko *r, uint64_t serial)
 {
 	struct rko_request *q;
@@ -78,7 +88,10 @@ void rko_propose_unrecorded(struct raftko *r, uint64_t serial)
 		const struct raftko_reply no_result = { RAFTKO_DONE_NO_RESULT, -ENODATA };
 
 		q->maybe_hidden = q->serial <= r->proposals.skipped;
-		/* Without a callback, the reason for a rejection is not worth another entry. */
+		/*
+		 * Finding out why a session rejected a command may cost another log entry.  Skip
+		 * that if the request has no callback to receive the answer.
+		 */
 		if (!q->options.session || !q->options.done)
 			rko_request_end(r, q, no_result);
 		else if (!answer_retry(r, q))
@@ -105,7 +118,10 @@ void rko_propose_snapshot_loaded(struct raftko *r)
 	rko_wake_at(r, r->now);
 }
 
-/* ENOSPC is also the error for a command that never fits.  An empty log tells the two apart. */
+/*
+ * Is the command too large ever to fit into the log?  The kernel returns ENOSPC both for such a
+ * command and for a full log.  The command is too large if ENOSPC persists with an empty log.
+ */
 static bool is_oversized(struct raftko *r, const struct rko_request *q, int error)
 {
 	const struct raft_ioc_status *st = &r->status;
@@ -119,7 +135,7 @@ static bool is_oversized(struct raftko *r, const struct rko_request *q, int erro
 	return *at && *at <= r->now;
 }
 
-/* The first queued command was not accepted.  It waits for the next event, or fails. */
+/* The first queued command was refused.  Retry it later if @error is transient, or else fail it. */
 void rko_propose_refused(struct raftko *r, int error)
 {
 	struct rko_request *q = rko_first(r, RKO_QUEUED);
@@ -135,7 +151,10 @@ void rko_propose_refused(struct raftko *r, int error)
 	rko_wake_at(r, r->now + RKO_RETRY_MS);
 }
 
-/* Without a leader, commands wait in the library.  Their timeout then has a definite outcome. */
+/*
+ * Keep commands queued in the library while there is no leader.  If such a command times out, the
+ * kernel has never seen it, so its outcome is RAFTKO_NOT_DONE instead of RAFTKO_UNKNOWN.
+ */
 bool rko_propose_has_leader(struct raftko *r)
 {
 	if (!r->status.leader)
@@ -150,8 +169,9 @@ static bool is_packable(const struct raftko *r, const struct rko_request *q)
 }
 
 /*
- * The twin replica of raftko_open_test() skips whole entries. Keep the first entries small, or it
- * could skip all of a short test.
+ * Return how many commands the next entry may hold.  The hidden second replica of
+ * raftko_open_test() skips some entries.  Keep the first entries small, or that replica could skip
+ * all commands of a short test, and would check nothing.
  */
 static uint32_t pack_limit(const struct raftko *r, const struct batch *b)
 {
@@ -173,7 +193,10 @@ static char *pack(const struct raftko *r, struct rko_request **q, char *start, s
 	return end;
 }
 
-/* The kernel copies a whole batch before it finds no room, so a batch has about 1 MiB at most. */
+/*
+ * Fill @b with queued commands, up to about 1 MiB.  The kernel copies a whole batch before it
+ * checks for room, so a larger batch would waste more work when the log is full.
+ */
 static void batch_fill(struct raftko *r, struct batch *b, uint32_t max)
 {
 	struct rko_request *q = rko_first(r, RKO_QUEUED);
@@ -222,7 +245,7 @@ static void batch_send(struct raftko *r, uint32_t max)
 		.flags = RAFT_PROPOSE_NOWAIT,
 		.commands = (uintptr_t)b.entries,
 		.command_size = sizeof(b.entries[0]),
-		/* After a timeout, the kernel could still accept the commands. */
+		/* Never time out, since the kernel could still accept the commands afterwards. */
 		.timeout_ms = UINT32_MAX,
 	};
 	bool stopped;
@@ -237,7 +260,7 @@ static void batch_send(struct raftko *r, uint32_t max)
 	if (stopped)
 		rko_status_ended(r);
 	else if (error == -EINVAL && b.n > 1)
-		/* One invalid session id fails a whole batch, but must not fail other requests. */
+		/* One invalid session id fails the whole batch.  Retry the first entry alone. */
 		batch_send(r, 1);
 	else if (error)
 		rko_propose_refused(r, error);

@@ -140,13 +140,17 @@ struct raftko_machine {
 #define RAFTKO_SAVE_RAW		0x4	/* write no header; needs RAFTKO_LOAD_RAW */
 #define RAFTKO_SAVE_PAUSES	0x8	/* apply nothing from RAFTKO_SAVE_LATER to raftko_saved() */
 
-/* A thread or a child process writes the state.  Call raftko_saved() when it has finished. */
+/*
+ * The save callback returns this value if a thread or a child process writes the state in the
+ * background.  Call raftko_saved() when the state is written.
+ */
 #define RAFTKO_SAVE_LATER	1
 
 /*
- * Prefer to name the @group: NULL selects the only group running now.  @state must be empty.
- * A NULL @m opens a client of the local state machine.  Even after an error, pass *@r to
- * raftko_why() and raftko_close().
+ * Opens a replica of the state machine @m, whose @state must be empty.  If @m is NULL, opens a
+ * client of the state machine that runs on this node.  Prefer to name the @group: NULL works only
+ * while exactly one group is running.  Even after an error, pass *@r to raftko_why() and
+ * raftko_close().
  */
 int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state);
 /* Ends the unfinished requests.  A snapshot that the kernel is storing is completed first. */
@@ -160,7 +164,7 @@ int raftko_set_flags(struct raftko *r, uint64_t flags);
 /* Call raftko_process() whenever raftko_fd() is readable.  An error is fatal. */
 int raftko_fd(const struct raftko *r);
 int raftko_process(struct raftko *r);
-/* For a program without an event loop.  Returns only with an error. */
+/* Runs the loop, for a program that has no event loop of its own.  Returns only on an error. */
 int raftko_run(struct raftko *r);
 /* Runs the loop until all requests have ended. */
 int raftko_wait(struct raftko *r);
@@ -170,10 +174,10 @@ void raftko_stop(struct raftko *r);
 /* --- Requests ------------------------------------------------------------- */
 
 enum raftko_outcome {
-	RAFTKO_DONE,		/* applied once; or the barrier is passed, the session is open */
+	RAFTKO_DONE,		/* the request succeeded; a command was applied exactly once */
 	RAFTKO_DONE_NO_RESULT,	/* applied once, but the result is not available here */
 	RAFTKO_NOT_DONE,	/* this request had no effect, and never will */
-	RAFTKO_UNKNOWN,		/* it may be applied: only a session makes a retry safe */
+	RAFTKO_UNKNOWN,		/* the command may be applied; retry only within a session */
 };
 
 /**
@@ -204,7 +208,8 @@ struct raftko_reply {
  * @session: from raftko_session(), or 0.  A retry on any node gets the original result
  * @number: the sequence number in @session, from 1.  A session has one command in flight
  * @flags: RAFTKO_LEASE, RAFTKO_NO_RESULT, RAFTKO_SAME_COMMAND
- * @history: raftko_history() after @session was opened, or 0.  Another history returns -ESTALE
+ * @history: the value of raftko_history() after @session was opened, or 0.  The request fails with
+ *	-ESTALE if that value has changed, as it does after a restore
  */
 struct raftko_request {
 	size_t size;
@@ -219,16 +224,29 @@ struct raftko_request {
 
 #define RAFTKO_LEASE		0x1	/* a barrier may rely on the leader's lease */
 #define RAFTKO_NO_RESULT	0x2	/* a client does not wait for the state machine */
-#define RAFTKO_SAME_COMMAND	0x8	/* -EEXIST if this node saw @number with other data */
+/* Fail with -EEXIST if this node saw a different command with the same @session and @number. */
+#define RAFTKO_SAME_COMMAND	0x8
 
-/* These three never wait.  Commands are copied, and keep their order. */
+/*
+ * raftko_propose(), raftko_barrier() and raftko_session() only queue a request, and never block.
+ * The library copies each command, and proposes the commands in order.
+ */
 int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q);
-/* In @done, the state includes every command that was acknowledged anywhere before this call. */
+/*
+ * Requests a read barrier.  When the @done callback reports success, the state includes every
+ * command that was acknowledged on any node before this call.
+ */
 int raftko_barrier(struct raftko *r, const struct raftko_request *q);
 int raftko_session(struct raftko *r, const struct raftko_request *q);
-/* Gets the 63-bit id of the log's history.  A restore changes it, while session ids may repeat. */
+/*
+ * Gets the 63-bit id of the log's history, which changes when the group is restored.  Session ids
+ * may repeat after a restore, so they are unique only within one history.
+ */
 int raftko_history(struct raftko *r, uint64_t *history);
-/* Proposes, and runs the loop until the reply, which is valid until the thread calls this again. */
+/*
+ * Proposes a command, and runs the loop until the reply arrives.  The reply stays valid until the
+ * same thread calls raftko_call() again.
+ */
 const struct raftko_reply *raftko_call(struct raftko *r, const void *data, size_t len,
 				       const struct raftko_request *q);
 
@@ -248,7 +266,10 @@ int raftko_members(struct raftko *r, struct raftko_member *members, size_t n);
 
 /* Takes a snapshot soon, even if the kernel has not asked for one. */
 void raftko_snapshot(struct raftko *r);
-/* Call once after RAFTKO_SAVE_LATER, from any thread or from the child.  Flushes the stream. */
+/*
+ * Ends a background save, and flushes its stream.  Call it once after the save callback has
+ * returned RAFTKO_SAVE_LATER.  Any thread or a forked child may call it.
+ */
 void raftko_saved(struct raftko *r, int error);
 
 /* Identifies the commands that a state includes.  Store these 32 bytes atomically with it. */
@@ -259,7 +280,10 @@ struct raftko_position {
 	uint64_t parts;		/* plus this many packed commands of the next entry */
 };
 
-/* Inside apply and load, the position includes the current command or snapshot, unless it fails. */
+/*
+ * Gets the position of the state in the log.  Inside the apply and load callbacks, the position
+ * already includes the current command or snapshot.  It moves back if the callback fails.
+ */
 void raftko_position(const struct raftko *r, struct raftko_position *position);
 /* Resumes from a stored state at @position.  Call it directly after raftko_open(). */
 int raftko_resume(struct raftko *r, const struct raftko_position *position);
@@ -267,8 +291,9 @@ int raftko_resume(struct raftko *r, const struct raftko_position *position);
 /* --- Tests without the module or root ------------------------------------- */
 
 /*
- * One node on a log in memory.  @twin is a second empty state.  It misses some commands, loads a
- * snapshot of @state instead, and must then give the same results.
+ * Opens a single node whose log is in memory.  @twin is a second empty state, for a hidden replica
+ * that checks the state machine.  That replica skips some commands, loads a snapshot of @state
+ * instead, and must then give the same results.
  */
 int raftko_open_test(struct raftko **r, const struct raftko_machine *m, void *state, void *twin);
 
@@ -279,12 +304,15 @@ enum raftko_test_event {
 	RAFTKO_TEST_CUT,	/* the node is cut off from the others */
 	RAFTKO_TEST_DEAF,	/* its commands are committed, but it receives nothing */
 	RAFTKO_TEST_FULL,	/* its log has no room */
-	RAFTKO_TEST_HEAL,	/* ends all three; the node installs a snapshot that it missed */
+	RAFTKO_TEST_HEAL,	/* ends the faults above; the node installs a missed snapshot */
 	RAFTKO_TEST_LEAD,	/* the node leads a new term */
 };
 
 int raftko_test_create(struct raftko_test **t, unsigned int nodes);
-/* Like raftko_open() on @node, from 1.  All replicas must give the same results. */
+/*
+ * Like raftko_open(), but on @node of the test group.  Node ids start at 1.  The library checks
+ * that all replicas give the same results.
+ */
 int raftko_test_open(struct raftko **r, struct raftko_test *t, unsigned int node,
 		     const struct raftko_machine *m, void *state);
 int raftko_test_inject(struct raftko_test *t, unsigned int node, enum raftko_test_event event);

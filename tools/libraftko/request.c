@@ -5,7 +5,7 @@
 #include "internal.h"
 
 #define TIMEOUT_DEFAULT_MS	30000
-#define EXPIRE_EVERY_MS		10		/* limits the scans of all requests */
+#define EXPIRE_EVERY_MS		10		/* minimum time between scans for timeouts */
 #define LOG_RESERVE		(64 << 10)	/* log bytes that commands cannot use */
 #define SPARE_BYTES		(256 << 10)	/* limit on finished requests kept for reuse */
 #define KNOWN_FLAGS		(RAFTKO_LEASE | RAFTKO_NO_RESULT | RAFTKO_SAME_COMMAND | \
@@ -17,7 +17,10 @@ static size_t request_size(size_t len)
 	return sizeof(struct rko_request) + roundup(len, 128);
 }
 
-/* With many small commands in flight, malloc() and free() would be the library's largest cost. */
+/*
+ * Reuse a finished request if possible.  With many small commands in flight, malloc() and free()
+ * would otherwise be the library's largest cost.
+ */
 static inline struct rko_request *request_alloc(struct raftko *r, size_t len)
 {
 	struct rko_request *q = r->spare;
@@ -43,7 +46,7 @@ static void request_free(struct raftko *r, struct rko_request *q)
 	r->spare = q;
 }
 
-/* An inherited handle still has the requests of its parent. */
+/* Free all requests.  Unfinished ones remain only in a handle that was inherited through fork(). */
 void rko_requests_free(struct raftko *r)
 {
 	for (int stage = 0; stage < RKO_STAGES; stage++)
@@ -67,7 +70,7 @@ inline int rko_request_options(struct raftko *r, struct raftko_request *to,
 	else
 		error = rko_copy_sized(to, sizeof(*to), from, offsetof(typeof(*to), flags));
 	to->size = sizeof(*to);
-	/* Reject a history without a session, rather than silently ignore it. */
+	/* The history field only applies to a session.  Reject it if no session is given. */
 	if (!error && to->history && !to->session)
 		error = -E2BIG;
 	if (error || to->flags & ~(uint64_t)KNOWN_FLAGS)
@@ -84,7 +87,7 @@ static void set_deadline(struct raftko *r, struct rko_request *q, uint64_t now)
 	r->deadline = MIN(r->deadline, q->deadline);
 }
 
-/* The requests that were made since the last turn share one reading of the clock. */
+/* Set the deadlines of all new requests at once, which saves a clock read for each request. */
 void rko_requests_date(struct raftko *r)
 {
 	for (; r->undated; r->undated = r->undated->next_undated)
@@ -167,7 +170,10 @@ void rko_request_move(struct raftko *r, struct rko_request *q, int stage)
 	TAILQ_INSERT_TAIL(&r->requests[stage], q, link);
 }
 
-/* The callback may add requests, but cannot remove any.  So callers may be walking a list. */
+/*
+ * Finish a request, and run its done callback.  The callback may add requests but cannot remove
+ * any, so it is safe to call this function while walking a request list.
+ */
 void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_reply reply)
 {
 	TAILQ_REMOVE(&r->requests[q->stage], q, link);
@@ -214,7 +220,8 @@ void rko_requests_expire(struct raftko *r)
 		r->deadline = RKO_NEVER;
 		expire_stage(r, RKO_QUEUED, r->proposals.refused ?: -ETIMEDOUT);
 		/*
-		 * The kernel handles a client's timeout, as it may know that the command committed.
+		 * Leave the timeout of a client's sent command to the kernel, which may know that
+		 * the command has committed.
 		 */
 		if (!rko_is_client(r))
 			expire_stage(r, RKO_SENT, -ETIMEDOUT);

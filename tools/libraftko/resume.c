@@ -14,7 +14,10 @@ void raftko_position(const struct raftko *r, struct raftko_position *position)
 {
 	*position = (struct raftko_position){
 		r->status.group_id, r->history, r->applied, r->parts };
-	/* After a read error, the old position makes a restart load the snapshot again. */
+	/*
+	 * While a snapshot is loading, report its index.  After a read error, report the old
+	 * position instead, so that a restarted program loads the snapshot again.
+	 */
 	if (r->loading && !ferror(r->loading)) {
 		position->index = r->loading_index;
 		position->parts = 0;

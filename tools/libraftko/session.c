@@ -7,7 +7,10 @@
  */
 #include "internal.h"
 
-/* Long, because each attempt that timed out may still open a session, and evict another one. */
+/*
+ * The timeout is long, to keep retries rare.  An attempt that has timed out may still open a
+ * session, which can evict another client's session.
+ */
 #define OPEN_TIMEOUT_MS	10000
 
 void rko_session_turn(struct raftko *r)
@@ -59,7 +62,10 @@ static void drop(struct raftko *r, struct rko_result *result)
 	free(result);
 }
 
-/* Keep a copy of @result.  It replaces that of its session, or else the oldest one. */
+/*
+ * Store a copy of @result in place of the previous result of the same session.  If the session is
+ * new and the table is full, evict the oldest result.
+ */
 void rko_results_add(struct raftko *r, const struct rko_result *result, const char *data)
 {
 	struct rko_result *old = rko_results_find(r, result->session);

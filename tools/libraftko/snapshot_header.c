@@ -83,7 +83,10 @@ static bool read_result(struct raftko *r, FILE *in, bool keep)
 	return true;
 }
 
-/* A restore creates another group or history, where the same ids name other sessions. */
+/*
+ * Do the session ids in this snapshot still apply?  A restore changes the group id or the history
+ * id, and the same session ids may then belong to different clients.
+ */
 static bool has_same_sessions(const struct raftko *r, const struct header *header)
 {
 	uint64_t history = le64toh(header->history);
@@ -103,7 +106,10 @@ static int refuse_name(struct raftko *r, char *name)
 			r->name, name);
 }
 
-/* Replace the sessions' results, and leave @in at the state.  A read error is not fatal. */
+/*
+ * Read the snapshot's header, and replace the stored session results with the ones in it.  @in is
+ * left at the start of the state machine's data.  A read error does not stop the replica.
+ */
 int rko_header_read(struct raftko *r, FILE *in)
 {
 	struct header header = {};

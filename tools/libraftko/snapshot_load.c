@@ -8,8 +8,9 @@
 #define LOAD_ATTEMPTS	3
 
 /*
- * Only the last read reports damage, and the state machine must not parse damaged bytes.  With
- * @private, r->owner.input is a copy that no newer snapshot can replace, if there is room for one.
+ * Open the node's snapshot as r->owner.input.  Read it to the end first, because the kernel reports
+ * corruption only in the last read, and the state machine must not parse corrupt data.  If @private
+ * is set and the disk has room, use a temporary copy, which no newer snapshot can replace.
  */
 static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapshot, bool private)
 {
@@ -39,7 +40,10 @@ static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapsh
 	return error;
 }
 
-/* The kernel forgets results when it restarts, and gets none with a leader's snapshot. */
+/*
+ * Pass each session's last result to the kernel.  The kernel loses these results when the node
+ * restarts, and does not learn them from a snapshot that the leader sends.
+ */
 static void report_results(struct raftko *r)
 {
 	struct rko_result *result;
@@ -49,7 +53,10 @@ static void report_results(struct raftko *r)
 			rko_results_report(r, result, result->data);
 }
 
-/* load may bypass stdio and read the descriptor, so ferror() can miss a failure. */
+/*
+ * Did reading the snapshot fail?  The load callback may bypass stdio and read the descriptor
+ * directly.  ferror() would miss such a failure, so also probe the descriptor.
+ */
 static bool has_broken(FILE *in, off_t size, int load_error)
 {
 	char byte;
@@ -70,7 +77,7 @@ static bool load_state(struct raftko *r, const struct raft_ioc_snapshot_open *sn
 		rko_fail(r, -ENODATA,
 			 "the snapshot of %s is empty, as after RetainEntries or RetainBytes: the commands up to index %ju are gone from this node",
 			 r->status.name, (uintmax_t)snapshot->index);
-	/* The history may have become known only with this snapshot. */
+	/* Refresh the status first: the node may have learned its history id from this snapshot. */
 	if (rko_status_refresh(r) || rko_header_read(r, in))
 		return false;
 	/* Move the descriptor back from the end of stdio's read-ahead to the start of the state. */
@@ -94,7 +101,10 @@ static bool load_state(struct raftko *r, const struct raft_ioc_snapshot_open *sn
 	return !r->error;
 }
 
-/* The state is intact.  The kernel replaces a damaged snapshot by that of another node. */
+/*
+ * The snapshot could not be read, but the state is still untouched, so try again later.  If the
+ * snapshot is corrupt, the kernel replaces it with one from another node.
+ */
 static void retry_later(struct raftko *r, int error)
 {
 	if (error == -ECANCELED || r->ended)
@@ -106,7 +116,10 @@ static void retry_later(struct raftko *r, int error)
 	r->log->seek(r, r->applied + 1);
 }
 
-/* The program must not see half a state, so a load that has begun is repeated in the same turn. */
+/*
+ * Replace the state with the node's snapshot.  If a read fails halfway, retry before returning,
+ * because the program must never see a partly loaded state.
+ */
 void rko_snapshot_load(struct raftko *r)
 {
 	struct raft_ioc_snapshot_open snapshot;

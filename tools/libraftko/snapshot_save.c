@@ -75,7 +75,10 @@ static int flush(FILE *file)
 		return -errno;
 	if (!ferror(file))
 		return 0;
-	/* stdio does not keep errno. The file is useless now, so write more to get the error. */
+	/*
+	 * An earlier write failed, but stdio did not keep its errno.  The file is useless now, so
+	 * write to it again to reproduce the error.
+	 */
 	lseek(fileno(file), 0, SEEK_END);
 	for (int i = 0; i < 32; i++)
 		if (write(fileno(file), block, sizeof(block)) < 0)
@@ -93,8 +96,9 @@ static uint64_t free_bytes(const struct raftko *r)
 }
 
 /*
- * A save that fills the disk makes the writes of other programs fail.  So the next one waits for
- * more room.  It also tries after a growing pause, because the state may have shrunk.
+ * Remember that a save has filled the disk, which also makes other programs' writes fail.  The next
+ * save waits until there is more free space.  It is also tried after an exponential backoff,
+ * because the state may have shrunk.
  */
 static void note_full_disk(struct raftko *r)
 {
@@ -139,7 +143,10 @@ static void written(struct raftko *r, int error)
 {
 	struct rko_saving *s = &r->saving;
 
-	/* Without a header, an empty state looks like the snapshot of RetainEntries. */
+	/*
+	 * Refuse a snapshot of zero bytes.  It would look like the empty snapshot that the kernel
+	 * takes when it compacts the log for the RetainEntries setting.
+	 */
 	if (!error && !lseek(s->fd, 0, SEEK_END))
 		rko_fail(r, -ENODATA, "with RAFTKO_SAVE_RAW, save must write at least one byte");
 	if (!error && s->has_header && !rko_header_is_intact(r, s->fd))
@@ -156,7 +163,10 @@ static void written(struct raftko *r, int error)
 	hand_to_kernel(r);
 }
 
-/* The kernel has no free snapshot file yet.  Keep the temporary file, because a save is costly. */
+/*
+ * The kernel returned EBUSY, because none of its snapshot files is free.  Keep the temporary file
+ * for the retry, since saving the state again would be expensive.
+ */
 static void refused(struct raftko *r)
 {
 	if (++r->saving.refusals == BUSY_WARN_AT)
@@ -165,7 +175,7 @@ static void refused(struct raftko *r)
 	r->jobs[RKO_JOB_SNAPSHOT].retry_at = r->now + RETRY_MS;
 }
 
-/* The kernel has finished copying. */
+/* Handle the result of RAFT_IOC_SNAPSHOT, in which the kernel copies the temporary file. */
 static void stored(struct raftko *r, int error)
 {
 	if (error == -EBUSY) {
@@ -184,7 +194,10 @@ static void stored(struct raftko *r, int error)
 	if (!error)
 		r->saving.inspected = r->saving.index;
 	r->saving.empty &= !!error;
-	/* Otherwise a request that this index cannot satisfy would cause a busy loop. */
+	/*
+	 * A snapshot already covers this index.  Back off, or the library would save in a busy loop
+	 * for as long as a snapshot is still wanted.
+	 */
 	if (error == -EEXIST)
 		r->jobs[RKO_JOB_SNAPSHOT].retry_at = r->now + RETRY_MS;
 	rko_status_refresh(r);
@@ -207,7 +220,7 @@ static void begin(struct raftko *r)
 	s->due = 0;
 	s->stuck_at = 0;
 	s->requested = false;
-	/* A member that lags a little should not need the whole snapshot. */
+	/* Keep a quarter of the entries, so that a slightly lagging follower needs no snapshot. */
 	s->keep = is_full(r) || s->index < r->status.first ? 0 : (s->index - r->status.first) / 4;
 	rko_stream_set(&s->file, rko_snapshot_file(r));
 	if (!s->file) {
@@ -230,7 +243,11 @@ static void begin(struct raftko *r)
 		written(r, flush(s->file) ?: error);
 }
 
-/* A leader with a full log stops the whole group, and a paused one stops its own clients. */
+/*
+ * Mark the node as unfit to lead if a save takes too long while it blocks commands.  A leader whose
+ * log is full stops the whole group.  A replica with RAFTKO_SAVE_PAUSES applies nothing during the
+ * save, which stalls its own clients.
+ */
 static void watch_progress(struct raftko *r)
 {
 	struct rko_saving *s = &r->saving;
@@ -258,7 +275,10 @@ void raftko_saved(struct raftko *r, int error)
 	eventfd_write(s->done_fd, 1 + abs(error));
 }
 
-/* After an empty snapshot, the state exists only in this process until a real one follows. */
+/*
+ * Check whether the node's snapshot is empty, as after RetainEntries or RetainBytes.  If so, the
+ * state exists only in this process, and a real snapshot must replace the empty one.
+ */
 static void inspect_current(struct raftko *r)
 {
 	struct raft_ioc_snapshot_open current = { sizeof(current) };
@@ -280,7 +300,10 @@ static bool is_wanted(const struct raftko *r)
 
 	if (r->saving.requested || r->saving.empty || st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
 		return true;
-	/* The kernel does not ask again if the entries that were kept leave too little room. */
+	/*
+	 * The log may be full because it keeps entries that the last snapshot covers.  The kernel
+	 * does not ask for another snapshot in that case, so take one to drop them.
+	 */
 	return is_full(r) && st->snapshot_at < 100 && st->first <= st->snapshot;
 }
 
@@ -289,13 +312,18 @@ static bool is_due(struct raftko *r)
 	struct rko_saving *s = &r->saving;
 
 	inspect_current(r);
-	/* Fix the target index, so that even a state machine that always lags will reach it. */
+	/*
+	 * Choose the target index only once.  A lagging replica might never reach a moving target.
+	 */
 	s->due = is_wanted(r) ? s->due ?: r->status.applied : 0;
 	if (!s->due || r->applied < MAX(s->due, r->status.snapshot) || r->parts)
 		return false;
 	if (!s->empty || r->applied > s->inspected)
 		return true;
-	/* The new snapshot needs a higher index.  Opening a session adds a harmless entry. */
+	/*
+	 * A snapshot can replace the empty one only if it has a higher index.  Open a session, just
+	 * to add a harmless entry to the log.
+	 */
 	if (r->applied >= r->status.applied && !rko_first(r, RKO_OPENING))
 		raftko_session(r, NULL);
 	return false;

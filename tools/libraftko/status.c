@@ -26,7 +26,10 @@ static int fetch(struct raftko *r, struct raft_ioc_status *st, struct raft_ioc_p
 	return error ? rko_refuse(r, error, "cannot read the status: %s", strerror(-error)) : 0;
 }
 
-/* Update r->status.  This must precede each read of the log, to notice a new incarnation. */
+/*
+ * Update r->status.  Call this before each read of the log, to notice a new incarnation of the
+ * node, in which the serial numbers of proposals start again.
+ */
 int rko_status_refresh(struct raftko *r)
 {
 	struct raft_ioc_status st;
@@ -59,7 +62,10 @@ int rko_status_ended(struct raftko *r)
 	return rko_fail(r, -ECANCELED, "the group %s was stopped", r->status.name);
 }
 
-/* A recovered group may differ only in its id, and a re-created one only in its history. */
+/*
+ * Compute the id for raftko_history().  It mixes two fields, because disaster recovery may change
+ * only group_id, while creating the group again may change only history.
+ */
 static uint64_t history_name(const struct raft_ioc_status *st)
 {
 	return ((st->group_id * 0x9e3779b97f4a7c15 + st->history) & INT64_MAX) ?: 1;

@@ -13,7 +13,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-/* Address space: only the pages that are used take memory. */
+/* These limits only reserve address space.  A page takes no memory until it is used. */
 #define RKO_TEST_ENTRIES	(1 << 22)
 #define RKO_TEST_BYTES		(sizeof(void *) * (64 << 20))
 
@@ -31,7 +31,7 @@ struct rko_test_entry {
  * @event_fd: eventfd that wakes its replicas
  * @snapshot_fd: memfd with its snapshot, whose last index is @snapshot
  * @applied: last index that it has received
- * @serial: of its last proposal
+ * @serial: the serial number of the node's last proposal
  * @decided: serial of its last proposal up to @applied
  */
 struct rko_test_node {
@@ -63,8 +63,8 @@ struct raftko_test {
 /**
  * struct rko_test_replica - the equivalent of an open /dev/raft
  * @limit: entries after this index are held back, for test_twin.c
- * @twin: of raftko_open_test(), or NULL
- * @round: of the twin's schedule
+ * @twin: the hidden second replica that raftko_open_test() creates, or NULL
+ * @round: the current round of the twin's schedule; see test_twin.c
  * @snapshot_at: index of this round's snapshot
  */
 struct rko_test_replica {

@@ -12,14 +12,17 @@
 #define for_each_node(g, node) \
 	for (struct rko_test_node *node = (g)->nodes + 1; node <= (g)->nodes + (g)->n_nodes; node++)
 
-/* A test may kill a process that holds the lock. */
+/* Lock the group.  Recover the mutex if a test has killed the process that held it. */
 void rko_test_lock(struct rko_test_group *g)
 {
 	if (pthread_mutex_lock(&g->lock) == EOWNERDEAD)
 		pthread_mutex_consistent(&g->lock);
 }
 
-/* Append an entry without a record, with room for @len bytes.  Returns NULL if the log is full. */
+/*
+ * Append an entry with room for @len bytes.  read() skips the entry until the caller sets
+ * record.len.  Returns NULL if the log is full.
+ */
 struct rko_test_entry *rko_test_append(struct rko_test_group *g, size_t len)
 {
 	struct rko_test_entry *entry = (void *)(g->bytes + g->used);
@@ -77,7 +80,7 @@ int rko_test_install(struct rko_test_node *node, int fd, uint64_t index)
 	return error;
 }
 
-/* Elect @candidate, or else keep the leader if possible.  There is none without a quorum. */
+/* Elect @candidate.  If it is 0, keep the leader if possible.  Without a quorum, no node leads. */
 static void elect(struct rko_test_group *g, uint32_t candidate)
 {
 	uint32_t reachable = 0, first = 0;

@@ -53,7 +53,7 @@ static int get_status(const struct rko_test_replica *t, struct raft_ioc_status *
 	return 0;
 }
 
-/* Returns false for a retry, an older number, or a session that is closed. */
+/* Returns false if the command's sequence number is not new, or if its session is closed. */
 static bool session_accepts(struct rko_test_group *g, const struct raft_ioc_command *c)
 {
 	for (struct rko_test_session *s = g->sessions; s < g->sessions + RAFT_SESSIONS_MAX; s++) {
@@ -117,7 +117,7 @@ static int find_original(const struct rko_test_group *g, struct raft_ioc_propose
 	return -EKEYEXPIRED;
 }
 
-/* Like the kernel, this closes the least recently used session. */
+/* Open a session.  If the table is full, evict the least recently used one, as the kernel does. */
 static int open_session(struct rko_test_replica *t, struct raft_ioc_session *call)
 {
 	struct rko_test_group *g = t->group;
@@ -160,8 +160,9 @@ static bool is_decided(const struct rko_test_replica *t, const struct raft_ioc_w
 }
 
 /*
- * A node with RAFTKO_TEST_DEAF must still commit commands, so answer the barriers that only prepare
- * a command (RKO_INDEX_ONLY).
+ * A node with the fault RAFTKO_TEST_DEAF receives nothing, but its commands must still commit.  A
+ * barrier with RKO_INDEX_ONLY is only a step before proposing a command, so the mock answers such
+ * barriers even on that node.
  */
 static bool prepares_command(const struct raftko *r, const struct raft_ioc_read *call)
 {

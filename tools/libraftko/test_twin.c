@@ -30,7 +30,7 @@ int raftko_open_test(struct raftko **out, const struct raftko_machine *m, void *
 		return error;
 	if (!twin || twin == state)
 		return rko_fail(r, -EINVAL, "a test needs a second state");
-	/* A snapshot that fails must fail the test. */
+	/* Without a warn callback a failed snapshot is fatal, and so fails the test. */
 	r->machine.warn = NULL;
 	r->has_twin = true;
 	silent = r->machine;

@@ -24,7 +24,7 @@ static void unwound(struct raftko **running)
 	rko_leave(r, 0, 0);
 }
 
-/* Call @work, which runs callbacks inside a public call. */
+/* Call @work, which runs the program's callbacks.  If a callback throws, fail the replica. */
 void rko_unwind_guard(struct raftko *r, void (*work)(struct raftko *r))
 {
 	struct raftko *running __attribute__((cleanup(unwound))) = r;
