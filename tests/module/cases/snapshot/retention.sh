@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# retention.sh - retention keeps what fits.
+# retention.sh - with RetainEntries or RetainBytes, the kernel compacts the log by itself. It must
+# keep the newest commands, as many as the limit and the size of the log allow.
 # machine: um
 
 # shellcheck source=tests/module/space.sh
@@ -28,7 +29,8 @@ t_retention_set() {
 }
 t "a limit beyond the log keeps three quarters of it, and set and status say so" t_retention_set 1
 
-# The clock is simulated, so only round trips and waits count.
+# Compares the write speed under a small and a large retention limit. The clock is simulated, so the
+# measured time consists of network round trips and waits, not of CPU time.
 t_retention_pace() {
 	local limit began took=()
 	for limit in 1M 64M; do
@@ -71,7 +73,8 @@ t_retention_slow_write() {
 }
 t "a slow write during a burst drops nothing" t_retention_slow_write
 
-# A reader of the old snapshot, like a follower that receives it, makes the next snapshot wait.
+# A program keeps the old snapshot open, as a transfer to a follower would. The next snapshot has to
+# wait for that file, but writes must continue.
 t_retention_busy() {
 	cluster g 1 -s 4M RetainEntries=10
 	put 1 100 10
@@ -100,7 +103,8 @@ pick() { shift $((RANDOM % $#)); picked=$1; }
 keeps_newest() {
 	local oldest
 	oldest=$(tail -n "$2" "$TMP/acked" | sed -n 1p)
-	# After a restart, only the commands after the snapshot can be read.
+	# Check the snapshot's index too. After a restart, the commands that the snapshot covers
+	# cannot be read.
 	! at_least "$1" first $((oldest + 1)) && ! at_least "$1" snapshot "$oldest" ||
 		fail "node $1 has dropped command $oldest: $(ctl "$1" status g)"
 }

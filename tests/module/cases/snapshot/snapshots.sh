@@ -159,7 +159,8 @@ left_behind() {
 	raft_level g 1 2 3
 	raft_down g "$behind"
 	lines b 200 | propose g "$leader" -q
-	# Take both snapshots at the same index: an older snapshot cannot replace a damaged one.
+	# Let both nodes catch up, so that they take their snapshots at the same index. If a test
+	# damages one snapshot, the other can replace it only if it is not older.
 	# shellcheck disable=SC2046
 	raft_level g $(others 3 "$behind")
 	for i in $(others 3 "$behind"); do "$@" "$i" >/dev/null; done
@@ -227,7 +228,7 @@ t_snap_versions() {
 	at=$(take_all 1)
 	raft_down g 1
 	stranger "$RAFT_DIR/g.1.snap.0" 8 2 1		# a later version
-	stranger "$RAFT_DIR/g.1.snap.0" 8 0 1		# an earlier one
+	stranger "$RAFT_DIR/g.1.snap.0" 8 0 1		# an earlier version
 	stranger "$RAFT_DIR/g.1.snap.0" 16 1 0		# an unknown incompatible feature
 	stranger "$RAFT_DIR/g.1.log" 8 3 2
 	stranger "$RAFT_DIR/g.1.log" 8 1 2
@@ -333,7 +334,8 @@ t_snap_rot() {
 	raft_down g 1
 	raft_up g 1
 	until_true is_damaged 1 || fail "not noticed after a start"
-	# With a corrupt image the node cannot apply anything, but it keeps the rest of its log.
+	# Corrupt the snapshot's Raft metadata. The node can then apply no entries, but it must keep
+	# the log entries that follow the snapshot.
 	raft_wait_leader g 1 >/dev/null
 	ctl 1 propose -g g more >/dev/null
 	snap_big 1 >/dev/null
@@ -352,8 +354,8 @@ wanted() { [ "$(raft_get g "$1" snapshot_wanted)" = yes ]; }
 not_wanted() { [ "$(raft_get g 1 snapshot_wanted)" = no ]; }
 t "a snapshot that decays is not read; what the log has stays" t_snap_rot
 
-# The leader finds its snapshot corrupt while sending it. The node with an intact snapshot takes
-# over, and sends it to both others.
+# The leader finds its snapshot corrupt while sending it to a lagging node. The third node has an
+# intact snapshot, so it must become leader and send that snapshot to the other two.
 t_snap_rot_leader() {
 	local behind first
 	random_file 2
@@ -410,7 +412,8 @@ raft_restart_all() {
 leads() { [ "$(raft_get g "$1" role)" = leader ] || { ctl "$1" transfer "$1" -g g >/dev/null 2>&1; return 1; }; }
 t "a snapshot behind which the log was cut is gone: it comes from the leader" t_snap_gone
 
-# Only the state machine's data is corrupt, so the node keeps working while it fetches a new copy.
+# A follower's snapshot has corrupt state machine data, but intact Raft metadata. The follower must
+# keep working while it fetches a new copy.
 t_snap_content() {
 	local i
 	cluster g 3
@@ -493,7 +496,8 @@ t_snap_cut_later() {
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	while ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null 2>"$TMP/err"; do :; done
 	grep -q "log is full" "$TMP/err" || fail "it says: $(cat "$TMP/err")"
-	# The snapshot covers the whole uncompacted log, as after a crash before compaction.
+	# Take a snapshot of the whole log, but skip the compaction. A crash between those two steps
+	# would leave the same state.
 	at=$(ctl 1 snapshot g --empty --no-compact)
 	refused 1 "log is full" ctl 1 propose -g g --stdin <"$TMP/x"
 	refused 1 "reaches as far" ctl 1 snapshot g --empty --index "$at"
@@ -508,7 +512,8 @@ t_snap_cut_later() {
 }
 t "a full log whose snapshot has all of it can be cut" t_snap_cut_later 1
 
-# The log refuses commands before its usage reaches SnapshotAt.
+# SnapshotAt is so high that the log refuses commands before its usage reaches that percentage. The
+# kernel must request a snapshot anyway.
 t_snap_refused_wants() {
 	local at
 	cluster g 1 -s 1M SnapshotAt=99
@@ -518,7 +523,8 @@ t_snap_refused_wants() {
 	until_true wanted 1 || fail "no snapshot is wanted"
 	at=$(ctl 1 snapshot g --empty --no-compact)
 	until_true not_wanted || fail "wanted again of a state machine that keeps the log"
-	# This restart resembles a crash between the snapshot and the compaction.
+	# The node restarts with a complete snapshot, but with a log that is still full. A crash
+	# after the snapshot and before the compaction would leave the same files.
 	raft_down g 1
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
@@ -530,7 +536,8 @@ t_snap_refused_wants() {
 }
 t "a command finds no room: a snapshot is asked for" t_snap_refused_wants 1
 
-# No snapshot makes room for this command.
+# The command is as large as the whole log, so no snapshot can make room for it. The kernel must
+# stop requesting snapshots after the first one.
 t_snap_refused_once() {
 	cluster g 1 -s 1M
 	head -c 1M /dev/zero | tr '\0' x >"$TMP/x"
@@ -554,7 +561,8 @@ t_snap_never_fits() {
 }
 t "no retained command is dropped for one that never fits" t_snap_never_fits 1
 
-# The owner thread is paused until both writes are queued, so that one step handles both.
+# An oversized command and a small one arrive together, and only the oversized one may fail. The
+# module's thread is paused until both writes are queued, so that it handles them in one batch.
 t_snap_never_fits_alone() {
 	local hook size pids=()
 	cluster g 1 -s 1M RetainEntries=1000 ProposeTimeout=300s
@@ -615,7 +623,8 @@ t_snap_retain_restart() {
 	raft_wait_leader g 1 >/dev/null
 	lines a 1000 | propose g 1 -q -J 8
 	until_true cut_down || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
-	# The no-op entry after the restart must not trigger a compaction.
+	# The restart appends a no-op entry, which could trigger a compaction and spoil the
+	# comparison below. If a compaction is nearly due, trigger it now.
 	cut_down 250 || lines a 20 | propose g 1 -q
 	until_true cut_down 250 || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
 	records 1 >"$TMP/before"
@@ -677,8 +686,9 @@ second_node() {
 	ctl 2 up "$RAFT_DIR/n2/g.conf" 2>/dev/null
 }
 
-# small_newcomer: node 2's log will fill up before the entry that adds the node, so it cannot take a
-# snapshot itself. Node 1's log also contains a duplicate command.
+# small_newcomer: prepares node 2 with a log that is too small for node 1's entries. That log will
+# fill up before node 2 receives the entry that makes it a member, so node 2 cannot take a snapshot
+# itself. Node 1's log also contains a duplicate command.
 small_newcomer() {
 	local session i
 	cluster g 1 -s 8M RetainEntries=100000 SnapshotAt=100
@@ -705,7 +715,9 @@ t_snap_small_newcomer() {
 }
 t "a new node with a small log catches up, and the leader keeps its commands" t_snap_small_newcomer 2
 
-# With this timeout, the leader would give up on the new voter before a failed snapshot is retried.
+# Node 2 cannot compact its full log until it has the leader's snapshot, and must then do so at
+# once. The election timeout is short, so the leader would abandon the membership change if node 2
+# waited for the timer that retries failed snapshots.
 t_snap_small_voter() {
 	RAFT_ET=150ms small_newcomer
 	member 1 add "$(where 2)" >/dev/null 2>&1 &
@@ -730,8 +742,10 @@ t "a leader drops no retained command for a forwarded one that never fits" t_sna
 t_snap_never_fits_replicated() { never_fits_at 2 1 32M 1M; }
 t "... nor does a follower for one of its leader" t_snap_never_fits_replicated 2
 
-# late_joiner SETTING COMMANDS: node 2 retains commands that precede its first configuration entry,
-# where it cannot take a snapshot. Each call of COMMANDS proposes half of the retention limit.
+# late_joiner SETTING COMMANDS: adds node 2 to a group that already has commands, and gives it the
+# retention limit SETTING. Node 2 cannot take a snapshot at an index before its first configuration
+# entry, but must still retain the earlier commands. COMMANDS is a function that proposes half as
+# much as the limit allows.
 late_joiner() {
 	cluster g 1 -s 32M
 	for _ in 1 2 3 4; do $2; done
@@ -837,7 +851,7 @@ t_snap_retain_waits() {
 	echo "stall 600000000000" >"$fault"
 	yes "$(cat "$TMP/x")" | head -n 120 | propose g 1 -q -J 48 2>"$TMP/err" &
 	pid=$!
-	# Each attempt takes 3 s while the log has room.
+	# While the log has room, each call of would_block takes 3 s. Allow extra time for that.
 	RAFT_PATIENCE=$((RAFT_PATIENCE + 100)) until_true would_block || fail "who must not wait is told: $(cat "$TMP/dd")"
 	echo disk-ok >"$fault"
 	wait $pid || fail "a proposal was refused: $(cat "$TMP/err")"
@@ -879,7 +893,8 @@ t_snap_witness() {
 	leader=$(raft_wait_leader g 1 2 3)
 	refused 1 'is a witness' snap 3 --empty
 	for full in 1 2; do ctl $full set -g g RetainEntries=20; done
-	# Each write takes a block, so timing decides how many commands fill the log.
+	# Each disk write uses at least one block, and timing decides how many commands share a
+	# write. So keep proposing until the witness has taken a snapshot.
 	fill_witness() {
 		lines w 1000 | propose g "$leader" -q -J 8 || fail "a proposal"
 		at_least 3 snapshot 1
@@ -896,8 +911,8 @@ t_snap_witness() {
 }
 t "a witness cuts its log by itself" t_snap_witness
 
-# A witness gets only the snapshot's image, and would reject a corrupt one forever. So the sender
-# must detect the corruption.
+# A witness receives only the Raft metadata (the image) of a snapshot. If the leader's copy is
+# corrupt, the witness would reject every retransmission. So the leader must detect the corruption.
 t_snap_rot_image() {
 	local first i
 	raft_conf g 3 -s 16M

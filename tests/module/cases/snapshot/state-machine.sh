@@ -47,7 +47,8 @@ t_machine_refuses() {
 }
 t "retention is refused after each sign of a state machine, until an empty snapshot" t_machine_refuses 1
 
-# The node crashes first and stops cleanly next. The program does not run again.
+# A program declares itself a state machine once, and never runs again. The node must remember the
+# declaration after a crash, and then after a clean stop.
 t_machine_restart() {
 	one_node
 	acts_as_machine 1 declare
@@ -94,7 +95,8 @@ t_machine_running() {
 }
 t "only a running state machine itself may take an empty snapshot" t_machine_running 1
 
-# one_behind: $behind has a state machine and is stopped. $other is the third node.
+# one_behind: starts three nodes, declares a state machine on the follower $behind, and stops that
+# follower. Sets $other to the other follower.
 one_behind() {
 	cluster g 3
 	behind=$((leader % 3 + 1)) other=$((behind % 3 + 1))
