@@ -1,19 +1,20 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# backup.sh - raftctl backup and restore. raftctl/guide.sh follows the manual, with a state machine.
+# backup.sh - tests raftctl backup and restore. The manual's example, which includes a state
+# machine, is tested in raftctl/guide.sh.
 # machine: um
 
 BACKUP=$TMP/g.backup
 
 backup_at() { ctl "$1" backup g "$BACKUP" "${@:2}"; }
 restore_at() { on_machine "$1" "raftctl restore g $BACKUP --address 10.77.0.$1 ${*:2}"; }
-# commands_at I [OPTION...]: index, term, origin and text of each command.
+# commands_at I [OPTION...]: prints the index, term, proposing node and text of node I's commands.
 commands_at() { ctl "$1" tail -g g --no-follow --long "${@:2}" | sed -E 's,/[0-9]+\t,\t,'; }
 files_at() { find "$TMP/node$1" -type f -printf '%f\n' | sort | xargs; }
 backup_has() { is "$("$RAFT_TOOLS/raftdump" --check "$BACKUP" | sed 1d | xargs)" "$1 whole" "the backup"; }
 
-# take_state BYTES: a snapshot at node 1 with new random content, which stays in $TMP/state.
+# take_state BYTES: writes random bytes to $TMP/state, and stores that file as node 1's snapshot.
 take_state() {
 	head -c "$1" /dev/urandom >"$TMP/state"
 	snap 1 --file "$TMP/state" --index "$(ctl 1 propose -g g state)"
@@ -29,7 +30,8 @@ t_backup_restore() {
 	local session term history last
 	cluster g 3 -s 2M
 	lines early 3 | propose g 2 -q
-	# The session, the retry and the change leave gaps in the indexes and in node 2's serials.
+	# Open a session, retry a command and change the membership. Readers see none of these as a
+	# command, so the commands' indexes and node 2's proposal numbers get gaps.
 	session=$(ctl 2 session g)
 	ctl 2 propose -g g --session "$session" --serial 1 once
 	ctl 2 propose -g g --session "$session" --serial 1 once
@@ -139,7 +141,8 @@ t_backup_compaction() {
 	ctl 1 propose kept
 	during snapshot "$compact"
 	backup_has "snapshot at index 24, 1 command"
-	# When the log is nearly full, a second snapshot overwrites the open one.
+	# Take two snapshots during the backup. The log is nearly full, so the second one overwrites
+	# the snapshot file that the backup is reading.
 	during snapshot "[ -e $TMP/done ] || { touch $TMP/done; $compact && $fill && $compact; }"
 	backup_has "snapshot at index 49, 0 commands"
 	restore_at 2
@@ -154,7 +157,7 @@ t_backup_retention() {
 	cluster g 1 RetainEntries=20
 	lines a 150 | propose g 1 -q
 	until_true at_least 1 first 2 || fail "the log is not compacted"
-	# These commands are retained although the snapshot covers them.
+	# Keep the last 10 commands in the log, although the snapshot covers them.
 	snap 1 --empty --keep 10
 	first=$(raft_get g 1 first)
 	backup_at 1
@@ -208,7 +211,7 @@ t_restore_failures() {
 	done
 	is "$(files_at 2)" "" "the files after the failures"
 
-	# Kill the restore while it waits for the checksum.
+	# Withhold the checksum at the end of the backup, and kill the restore while it waits.
 	on_machine 2 "mkfifo $TMP/pipe; $restore <$TMP/pipe & exec >$TMP/pipe; head -c -32 $BACKUP; kill -9 \$!; wait"
 	refused 2 g.conf on_machine 2 "raftctl up g"
 	restore_at 2 --log-size 3M

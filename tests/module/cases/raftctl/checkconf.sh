@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# checkconf.sh - raftctl checkconf predicts the result of a start; a start waits for its address.
+# checkconf.sh - raftctl checkconf predicts whether a node will start. Also tests that raftctl up
+# can wait for the node's IP address to appear.
 # machine: um
 
 # variant 'SED': writes an edited copy of g.conf to $TMP/g.conf.
@@ -133,7 +134,8 @@ t_late_address() {
 	ip -n n1 address add 10.9.0.1/32 dev lo
 	all_succeed $!
 	is "$(ctl 1 show g node)" 1 "the node that started"
-	# Node 2 has a copy of node 1's /etc/raft, where g.place records node 1's last start.
+	# Node 2 uses node 1's configuration directory, as if /etc/raft had been copied. The g.place
+	# file there records the log with which node 1 last ran. Node 2 must ignore that file.
 	test -s "$TMP/etc/g.place"
 	STATE_DIRECTORY=$TMP/state2 ctl 2 up --boot "$TMP/g.conf"
 	ctl 1 --version | grep -Fx "raft.ko $(cat /sys/module/raft/version) is loaded"

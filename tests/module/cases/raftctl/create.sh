@@ -102,7 +102,7 @@ t "join as a witness or a learner, with the leader's settings" t_join_roles 4
 t_join_together() {
 	local i pids=()
 	create
-	# With this delay, all machines are offered the same id.
+	# Delay the leader's replies, so that it offers the same node id to all three machines.
 	ns 1 tc qdisc add dev eth0 root netem delay 100ms
 	for i in 2 3 4; do
 		joins $i 2>"$TMP/said.$i" &
@@ -176,7 +176,8 @@ t_join_repeated() {
 }
 t "a join that timed out continues after a reboot, even if its id was taken" t_join_repeated
 
-# killed N I ARGUMENT...: raftctl is killed at its Nth fsync or ioctl. Fails if it has fewer.
+# killed N I ARGUMENT...: runs raftctl on machine I, and kills it at its Nth fsync or ioctl call.
+# Returns 1 if raftctl finishes before that call.
 killed() {
 	local status=0
 	on_machine "$2" "KILL_AT=$1 LD_PRELOAD=$RAFT_TOOLS/module-kill.so exec raftctl ${*:3}" >/dev/null 2>&1 || status=$?
@@ -234,7 +235,8 @@ t_create_refused() {
 	refused 1 'already running' create
 	stop 1
 	refused 1 'g.log already exists' create
-	# A leftover g.creating must not let create delete another group's log.
+	# An interrupted create leaves its draft configuration in g.creating. A draft with another
+	# group id must not make the next create delete the existing log.
 	sed 's/^Id = .*/Id = 7/' "$TMP/g.conf" >"$TMP/node1/etc/g.creating"
 	refused 1 'g.log already exists' create
 	mv "$TMP/g.conf" "$TMP/node1/etc/"
@@ -254,7 +256,7 @@ t_create_addresses() {
 	via=first joins 2
 	via=fd77::1 joins 3 --address '\[fd77::3]:7003'
 	is "$(ctl 1 member list g | cut -f3 | xargs)" "[fd77::1]:7001 [fd77::2]:7001 [fd77::3]:7003" "the addresses"
-	# A second group on the same port.
+	# Create and join a second group on the same port.
 	on 1 create second --log-size 1M --address 10.77.0.1:7001 >"$TMP/second"
 	on 2 join second first:7001 "<$TMP/second"
 }

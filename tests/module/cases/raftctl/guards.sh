@@ -9,12 +9,14 @@
 
 RECOVER="recover g --yes-i-lost-the-majority"
 
-# machine_state I: prints the node's incarnation (file checksums if it is stopped) and file names.
+# machine_state I: prints a summary that reveals changes on machine I. It has the node's boot number
+# (or file checksums, if the node is stopped), and the names of the machine's files.
 machine_state() {
 	raft_get g "$1" incarnation 2>/dev/null || cksum "$TMP/node$1"/*/g.* 2>/dev/null || :
 	echo "$TMP/node$1"/*/*
 }
-# all_refuse I CODE REGEX COMMAND...: each command fails like this on machine I, and changes nothing.
+# all_refuse I CODE REGEX COMMAND...: runs each raftctl COMMAND on machine I. Each must exit with
+# CODE, print an error that matches REGEX, and change nothing.
 all_refuse() {
 	local command before
 	before=$(machine_state "$1")
@@ -31,7 +33,8 @@ t_guard_last_log() {
 		"checkconf g --strict")
 	create --force
 	joins 2 --learner
-	# A start must be recorded in g.place even if a second group runs.
+	# Each start of group g must record its log in the file g.place, even if a second group runs
+	# on the machine.
 	on 2 create other --log-size 1M --force
 	stop 2
 	cp "$lib/g.log" "$TMP/old"
@@ -48,7 +51,7 @@ t_guard_last_log() {
 	grep 'add --log /var/lib/raft/g.log' "$TMP/err"
 	on 2 "$RECOVER" --log /var/lib/raft/g.log
 	on 2 resize g 2M --log /var/lib/raft/g.log
-	# The newer log is still at its path, but Log names the old one.
+	# The newer log is at its original path, but the Log setting points to the old copy.
 	mv "$lib/g.log" "$TMP/old"
 	mv "$TMP/new" "$lib/g.log"
 	echo "Log = $TMP/old" >>"$TMP/node2/etc/g.conf"
@@ -104,7 +107,8 @@ t_guard_join_size() {
 	all_refuse 2 1 'at least 2M, or the node would drop retained' \
 		"join g 10.77.0.1 --token-file $TMP/token --log"{"-size 1M"," $small"}
 	is_blank "$small" 1
-	# Try a file as an earlier join leaves it, and then a hand-written file.
+	# Try a configuration file like the one that an earlier join would have generated. Then
+	# delete its comments, so that raftctl treats it as hand-written.
 	sed -e 's/^Node.*/Node = 2/; s/0\.1:/0.2:/; s/^LogSize.*/LogSize = 1M/; $a RetainEntries = 1000' "$TMP/node1/etc/g.conf" >"$TMP/node2/etc/g.conf"
 	cp -p "$TMP"/node{1/etc/g.key,2/etc}
 	all_refuse 2 1 'at least 2M' "join g 10.77.0.1"
@@ -129,8 +133,9 @@ t_guard_sessions() {
 	ctl 1 backup g "$TMP/backup"
 	stop 1
 	on 1 "$RECOVER" --create --force
-	# With retention, a restore drops the sessions: a member of an older version would count the
-	# entries that close them as commands.
+	# With a retention limit, a restore drops the client sessions instead of appending entries
+	# that close them. A member with an older module would count those entries toward the limit,
+	# and so drop commands too early.
 	refused 0 'session and number 0' on 2 restore g "$TMP/backup" --force
 	sleep 3
 	for i in 1 2; do
@@ -174,7 +179,8 @@ t_guard_history() {
 	refused 1 'counts this machine' on 3 restore g "$TMP/backup"
 	rm -r "$TMP/node3"
 	mv "$TMP/away" "$TMP/node3"
-	# The group sends nothing to a removed node, so recover has to query the members.
+	# The group sends nothing to a removed node, so listening does not reveal that the group
+	# still runs. raftctl recover has to query the members.
 	ctl 1 member remove g 3
 	sleep 11
 	all_refuse 3 1 'the old group has a quorum' "$RECOVER" "$RECOVER --create"
@@ -207,14 +213,15 @@ t_guard_voter() {
 	refused 1 'raftctl member abort' joins 4
 	untouched 4
 	ctl 1 member abort g
-	# The stalled voter itself may be resized, even while another voter is down.
+	# Node 3, whose log is full, may itself be resized, even while another voter is down.
 	stop 2
 	on 3 resize g 4M
 	until_true ctl 1 member remove g 2 || fail "the resized voter does not count"
 }
 t "no voter is taken away while another one cannot store entries" t_guard_voter 4
 
-# interrupted SIGNAL: signals a recovery on machine 1 after it has moved the old files away.
+# interrupted SIGNAL: runs raftctl recover on machine 1, and sends it SIGNAL after it has moved the
+# node's old files away.
 interrupted() {
 	refused $((128 + $(kill -l "$1"))) '' on_machine 1 \
 		"LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=$(kill -l "$1"):14 exec raftctl $RECOVER --create --force"

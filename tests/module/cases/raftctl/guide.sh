@@ -11,15 +11,17 @@ guide() {
 	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH ns "$1" bash -euc '. ./guide')
 }
 
-# transcript PAGE SECTION N: runs the "nodeI# " lines, with the token of create on stdin. They must
-# print the log and the results that the page shows.
+# transcript PAGE SECTION N: replays example N from a section of the manual. Each command with the
+# prompt "nodeI#" runs on machine I, with the join token on stdin. The commands must print the log
+# entries and results that the example shows.
 transcript() {
 	local i command
 	example "$@" >"$TMP/shown"
 	grep -q node1 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' >>/etc/hosts
 	touch "$TMP/token"
 	while read -r i command; do
-		# These machines are network namespaces, whose groups get no devices.
+		# Use /dev/raft. The test machines are network namespaces, and a group in such a
+		# namespace gets no device files of its own.
 		command=${command/raft-demo\/log/raft}
 		on_machine "$i" "exec <$TMP/token; $command" >"$TMP/out" || fail "node $i: $command"
 		if grep -q raft1- "$TMP/out"; then tee "$TMP/token"; else cat; fi <"$TMP/out"

@@ -14,14 +14,16 @@ has_left() {
 		"the files of machine $1"
 }
 leaves() { on "$1" leave g "${@:2}" >"$TMP/left"; has_left "$1"; }
-# stays I CODE REGEX [OPTION]: leave fails like this, and neither stops the node nor moves a file.
+# stays I CODE REGEX [OPTION]: raftctl leave on machine I must exit with CODE and print an error
+# that matches REGEX. It must neither stop the node nor move a file.
 stays() {
 	local before
 	before=$(files "$1"; raft_get g "$1" incarnation 2>&1 || :)
 	refused "$2" "$3" on "$1" leave g "${@:4}"
 	is "$(files "$1"; raft_get g "$1" incarnation 2>&1 || :)" "$before" "machine $1 after the refusal"
 }
-# killed I N: kills raftctl leave before its Nth side effect. Fails if it has fewer.
+# killed I N: runs raftctl leave on machine I, and kills it before its Nth side effect. Returns 1 if
+# raftctl finishes before that point.
 killed() { ! on_machine "$1" "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$2 exec raftctl leave g"; }
 
 t_leave() {
@@ -96,7 +98,7 @@ t_leave_force() {
 	stays 2 1 'too few voters'
 	ctl 1 propose kept
 	refused 0 'the others have no quorum' on 2 leave g --force
-	# Undo the leave, as an operator would who ran it on the wrong machine.
+	# Undo the leave, as an operator would after running it on the wrong machine.
 	on_machine 2 'for dir in /etc/raft /var/lib/raft; do mv $dir/g.left-*/* $dir; done'
 	boot 2
 	raft_wait_leader g 1 2
@@ -123,7 +125,8 @@ t_leave_killed() {
 		if [ -e "$TMP/node2/etc/g.leaving" ]; then
 			((moving++)) || refused 1 'repeat raftctl leave g' joins 2
 		elif [ -e "$TMP/node2/etc/g.conf" ] && grep -q ^left "$TMP"/node2/*/g.place; then
-			# After a power cut, with no leader, only g.place proves the removal.
+			# Stop the node and cut it off from the leader. The "left" line in its
+			# g.place file is then the only proof that its removal has committed.
 			stop 2 || :
 			((noted++)) || refused 1 'finish with raftctl leave g' boot 2
 			pull 2

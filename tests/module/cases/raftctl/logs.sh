@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# logs.sh - a node starts only with its current log, after a copy, a changed Log or a missing mount.
+# logs.sh - a node must not start with an outdated or wrong log. The cases copy the log, change the
+# Log setting, or leave the log's file system unmounted.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -161,7 +162,8 @@ t_log_unmounted() {
 	none_starts 'stayed empty, start the old one'
 	for i in 1 2 3; do on_machine $i "$(grep -o 'raftctl up g --log.*' "$TMP/err")"; done
 	has_log 1 kept
-	# This time, the others admit the new log.
+	# Start node 1 without its disk again. This time the other nodes are running, so the leader
+	# readmits node 1 and fills its new log.
 	stop 1
 	rm -r "$TMP/hidden1"
 	unmount_disk 1
@@ -248,7 +250,8 @@ t "read waits for a member with a new log, but not for a removed or unknown node
 
 t_log_noted_late() {
 	create --force
-	# This is the state after a kill between the start and its note.
+	# Simulate a raftctl up that was killed after it started the node, but before it recorded
+	# the node's log in the g.place files.
 	rm "$TMP"/node1/*/g.place
 	refused 1 'runs here already' on 1 up g
 	stop 1

@@ -19,7 +19,8 @@ t_join_after_restore() {
 	sed 1d "$TMP/node2/etc/g.conf" >"$TMP/g.conf"
 	refused 5 'no answer' on 2 join "$TMP/g.conf" 10.77.0.1 --timeout 5s
 	cksum "$TMP"/node2/*/* | cmp - "$TMP/before"
-	# The join names the machine's own address, so the old node has to start to answer.
+	# The join is directed at this machine's own address. Only the local node of the old group
+	# can reply there, so raftctl starts that node. The join must fail and stop the node again.
 	refused 5 'no leader' on 2 join g 10.77.0.2
 	stopped 2
 	rm "$TMP"/node2/*/g.*
@@ -35,7 +36,8 @@ t_join_member() {
 	joins 2
 	stop 2
 	sleep 5
-	# The group has no leader without this node.
+	# The group cannot elect a leader until node 2 runs, so the join must not wait for one
+	# first.
 	joins 2
 	ctl 1 set g Join=off
 	ctl 2 set g Join=off
@@ -86,7 +88,7 @@ t_create_on_leaderless_member() {
 }
 t "... also over IPv6, and without a leader" t_create_on_leaderless_member 2
 
-# use_keys FILE...: nodes 1 and 2 get these keys.
+# use_keys FILE...: installs the keys from these files on the running nodes 1 and 2.
 use_keys() {
 	local i
 	for i in 2 1; do
@@ -135,7 +137,7 @@ t_join_clone() {
 	refused 1 'If the node has moved here' joins 4
 	boot 2
 	refused 2 'Listen differs' joins 2 --address 10.77.0.2:7001
-	# An image that has only the configuration becomes a new node.
+	# A cloned machine that has a member's configuration, but not its log, joins as a new node.
 	rm "$TMP"/node4/lib/*
 	cp "$TMP"/node{2,4}/etc/g.conf
 	joins 4

@@ -8,7 +8,8 @@
 
 RECOVER="raftctl recover g --create --yes-i-lost-the-majority"
 recovers() { on_machine "$1" "exec $RECOVER ${*:2}"; }
-# killed_at CALL I: runs a recovery on machine I, and kills it at intercepted call number CALL.
+# killed_at CALL I: runs raftctl recover on machine I. The preloaded drill-interrupt.so counts the
+# library calls that it intercepts, and kills raftctl at call number CALL.
 killed_at() { on_machine "$2" "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$1 exec $RECOVER --force"; }
 sums_at() { cksum "$TMP/node$1"/*/*; }
 
@@ -16,7 +17,8 @@ t_recover_create() {
 	local session sums old
 	three
 	echo "Priority = 7" >>"$TMP/node2/etc/g.conf"
-	# Only the snapshot knows that the first retry is a duplicate.
+	# The snapshot covers the command "early". When that command is retried below, only the
+	# session data in the snapshot identifies the retry as a duplicate.
 	session=$(ctl 2 session g)
 	echo state | ctl 2 snapshot g --file - --index "$(ctl 2 propose --session "$session" --serial 1 early)"
 	for old in "1 early" "2 once" "2 once"; do on 2 propose --session "$session" --serial "$old"; done
@@ -45,7 +47,7 @@ t_recover_create() {
 	has_log 1 once
 	is "$(ctl 1 snapshot g --save -)" state "the snapshot"
 
-	# Without its disk, the recovered node must not begin a second history.
+	# If the recovered node loses its log, it must not elect itself and start an empty group.
 	stop 1 2
 	rm "$TMP"/node2/lib/*
 	on 2 up g
@@ -61,7 +63,8 @@ t_recover_killed() {
 	stop 1
 	cp -a "$TMP/node1" "$TMP/before"
 	until killed_at $((++call)) 1 >"$TMP/token"; do
-		# Once the token is printed, the job is done, and a repetition is refused.
+		# Repeat the recovery. It may be refused only if the killed run has printed the join
+		# token, which means that the run was complete.
 		recovers 1 --force || grep -q raft1- "$TMP/token" || fail "a kill at call $call is final"
 		has_log 1 late
 		is "$(ctl 1 snapshot g --save -)" state "the snapshot after a kill at call $call"
@@ -85,7 +88,8 @@ t_recover_paths() {
 	stop 2
 	recovers 2 --to "$TMP/100%.log"
 	stop 2
-	# An undelivered token leaves the attempt unfinished, although its group works.
+	# raftctl cannot print the join token, so the recovery counts as unfinished. The recovered
+	# group works nevertheless.
 	recovers 2 >/dev/full || :
 	on 2 resize g 9M
 	stop 2
@@ -138,7 +142,8 @@ t_recover_undelivered() {
 }
 t "an undelivered token does not turn a later recovery into a repetition" t_recover_undelivered 2
 
-# next_token I: runs a service once. Its token must exceed $token, and replaces it.
+# next_token I: runs a command under raftctl lead on node I, and saves its fencing token in $token.
+# The new token must be greater than the previous one.
 next_token() {
 	local before=$token
 	token=$(ctl "$1" lead g --stop 1s -- printenv RAFT_TOKEN)

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# rejoin.sh - a join that is repeated, after a kill or with the members' shared file.
+# rejoin.sh - raftctl join can be repeated, both after it was killed and with a configuration file
+# that all members share.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -31,7 +32,7 @@ t "a join that is killed and then refused leaves no note, but a member keeps its
 deploy() { on_machine "$1" "cp $RAFT_DIR/g.conf /etc/raft"; }
 is_deployed() { cmp "$RAFT_DIR/g.conf" "$TMP/node$1/etc/g.conf"; }
 play() { deploy "$1"; on "$1" join g 10.77.0.1 "${@:2}"; }
-# shared_group LOG: nodes 1 and 2 run from one file.
+# shared_group LOG: starts nodes 1 and 2 from the same configuration file, with the log path LOG.
 shared_group() {
 	RAFT_LOG=$1 raft_conf g 2 -s 1M
 	deploy 1

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# resize.sh - raftctl resize on running nodes. tests/tools/resize.py has the stopped ones.
+# resize.sh - raftctl resize on running nodes. tests/tools/resize.py tests stopped nodes.
 # machine: um
 
 resize() { ctl "$1" resize "$RAFT_DIR/g.conf" "${@:2}"; }
@@ -15,7 +15,7 @@ node_files() { echo "$RAFT_DIR"/g.*; }
 t_resize_full() {
 	local before reader
 	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 1M"
-	# The ring wraps after this snapshot.
+	# Write and compact some entries first, so that later writes wrap around the log file's end.
 	large 1 propose g old 100 3900
 	echo state | snap 1 --file - --index "$(ctl 1 propose last)"
 	refused 1 'No space' large 1 propose g fill 1000 3900
@@ -132,7 +132,8 @@ t_resize_interrupted() {
 }
 t "the node runs again after a failure, a signal, or a kill and a repetition" t_resize_interrupted 1
 
-# A copy of a mounted image has only the blocks that have reached the device.
+# Simulates a power cut by copying the image of the mounted file system: the copy has only the
+# blocks that have reached the device. The log in the copy must be intact.
 whole_after_power_cut() {
 	cp "$TMP/image" "$TMP/cut"
 	mount -o loop "$TMP/cut" /mnt/t2
@@ -154,7 +155,8 @@ t_resize_power_cut() {
 		faulty "$fault:signal=KILL" 2M || :
 		whole_after_power_cut
 		seen+=" $found"
-		# An unrelated fsync commits the journal, with raftctl's renames but not its data.
+		# An fsync of another file commits the ext4 journal. That makes raftctl's renames
+		# durable, but not any file data that raftctl has yet to flush.
 		dd if=/dev/zero of=/mnt/t/other count=1 conv=fsync status=none
 		whole_after_power_cut
 		resize 1 1M

@@ -39,7 +39,8 @@ t_slip_draft() {
 	sed 's/^Id = .*/Id = 7/' "$etc/g.conf" >"$etc/g.creating"
 	mv "$etc/g.conf" "$TMP/node1/lib/g.log" "$TMP"
 	refused 1 'g.snap.0 already exists' first_node
-	# The snapshot of the interrupted attempt itself is discarded.
+	# Now the draft configuration g.creating has the snapshot's group id. So create treats the
+	# snapshot as a leftover of its own interrupted run, and discards it.
 	mv "$TMP/g.conf" "$etc/g.creating"
 	first_node
 	mv "$etc"/g.{conf,creating}
@@ -55,7 +56,8 @@ t "the repeat of an interrupted create spares its log, and another group's snaps
 
 t_slip_suspend() {
 	first_node
-	# A shell does the same to the terminal at Ctrl-Z and fg.
+	# Stop raftctl at its prompt, turn echo on, and resume it, as a shell does for Ctrl-Z and
+	# fg.
 	cat >"$TMP/suspend" <<-'EOF'
 		raftctl join g 10.77.0.1 </dev/tty &
 		until stty | grep -qw -- -echo; do sleep 0.1; done

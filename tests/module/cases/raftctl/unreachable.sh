@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $count is set by lib.sh
-# unreachable.sh - a join that cannot succeed ends with the reason, and frees the group.
+# unreachable.sh - a join that cannot succeed must exit with the reason, and must not leave a
+# membership change pending in the group.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -21,7 +22,7 @@ t_join_given_up() {
 	attempts_are 1
 	untouched 2
 	members_are 1 "1 voter"
-	# The leader never gives up a learner.
+	# The leader sets no deadline for a learner to catch up, so raftctl must detect the stall.
 	refused 1 'makes no progress' joins 2 --address $PRIVATE --learner
 	untouched 2
 	members_are 1 "1 voter"
@@ -116,7 +117,8 @@ t_join_replace_fails() {
 }
 t "join --replace removes no node if the new one cannot follow" t_join_replace_fails 4
 
-# on_small_disk I KIB ARGUMENT...: both folders share the disk. A failure must leave it empty.
+# on_small_disk I KIB ARGUMENT...: runs raftctl on machine I, with /etc/raft and /var/lib/raft on
+# one file system of KIB KiB. If raftctl fails, it must leave that file system empty.
 on_small_disk() {
 	on_machine "$1" "mount -t tmpfs -o size=$2k tmpfs /etc/raft; mount --bind /etc/raft /var/lib/raft
 		raftctl ${*:3} || { status=\$?; ! ls -A /etc/raft | grep . >&2 || exit 99; exit \$status; }"

@@ -30,7 +30,8 @@ t_lists() {
 }
 t "groups are listed by network namespace" t_lists 4
 
-# The unit must start no log that has forgotten what this node acknowledged.
+# The systemd unit runs raftctl up --boot. That command must refuse an outdated log, which may lack
+# entries that this node has acknowledged.
 t_boot_old_log() {
 	local conf=$RAFT_DIR/g.conf log=$RAFT_DIR/disk/g.log
 	export STATE_DIRECTORY=$RAFT_DIR/disk CONFIGURATION_DIRECTORY=$RAFT_DIR
@@ -49,7 +50,8 @@ t_boot_old_log() {
 	mv "$RAFT_DIR/new" "$RAFT_DIR/disk"
 	ctl 1 up --boot --node 1 "$conf"
 	raft_down g 1
-	# The node runs with a copy on another disk, which is missing at the next boot.
+	# The node runs with a copy of its log on another disk. That disk is missing at the next
+	# boot.
 	mkdir "$RAFT_DIR/other"
 	cp "$log"* "$RAFT_DIR/other"
 	ctl 1 up --node 1 --log "$RAFT_DIR/other/g.log" "$conf"
@@ -57,7 +59,7 @@ t_boot_old_log() {
 	raft_down g 1
 	mv "$RAFT_DIR/other" "$RAFT_DIR/unmounted"
 	refused 1 "is an old log.* $RAFT_DIR/other/g.log" ctl 1 up --boot --node 1 "$conf"
-	# A log that was moved is the same log.
+	# Move the current log to the configured path. raftctl must recognize it there.
 	mv "$RAFT_DIR/unmounted/g.log"* "$RAFT_DIR/disk"
 	ctl 1 up --boot --node 1 "$conf"
 	raft_wait_leader g 1 >/dev/null
