@@ -135,7 +135,8 @@ t_boot_ends() {
 	raft_up g 1 2
 	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
 	move_clock 1000
-	# This proposal reuses the serial number of the previous incarnation's pending proposal.
+	# The node has switched to a new boot number, so its proposal numbers start again. This
+	# proposal gets the same number as the one that was pending before the switch.
 	echo second | propose g 3 -q
 	wait "$pid" || fail "a command of the boot before is said to be decided"
 	same_logs g 1 2 3
@@ -156,7 +157,8 @@ t_emergency_remount() {
 	ctl 3 up "$RAFT_DIR/g.conf" --node 3 --log /mnt/tsmall/log 2>&1
 	lines before 10 | propose g 1 -q
 	same_logs g 1 2 3
-	# A pending hard state write would fail first, and stop the node before the snapshot.
+	# Wait until the node has recorded the end of its log on disk. Otherwise that write would
+	# fail after the remount, and stop the node before the test can try a snapshot.
 	until_true noted 3 /mnt/tsmall/log || fail "the end of the log is not noted"
 	echo u >/proc/sysrq-trigger
 	until_true klog_has 'Emergency Remount complete' || fail "no remount"

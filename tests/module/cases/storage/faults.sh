@@ -156,7 +156,8 @@ t_sync_error_alone() {
 	cluster g 1
 	lines before 10 | propose g 1 -q
 	inject 1 sync
-	# A hard state write of the commit index may hit the fault before the command does.
+	# The node also stores its commit index, and that write may hit the fault before the command
+	# does. So either of two errors is correct.
 	! ctl 1 propose -g g during 2>"$TMP/err" || fail "it was acknowledged"
 	grep -qE 'outcome is UNKNOWN|the group has failed here' "$TMP/err" || fail "it said $(cat "$TMP/err")"
 	until_true node_failed 1 || fail "it does not say that its disk failed"
@@ -169,7 +170,8 @@ t_sync_error_alone() {
 }
 t "a flush fails in a group of one: nothing is acknowledged" t_sync_error_alone 1
 
-# Starts a node with its snapshots on a separate file system. $dev is the backing "DISK OFFSET".
+# Starts a node with its snapshots on a separate file system. Sets $dev to the disk and the offset
+# of that file system, for use in device-mapper tables.
 slots_on_part() {
 	modprobe ext4 2>/dev/null || :
 	modprobe dm_flakey 2>/dev/null || :
@@ -214,10 +216,11 @@ t_snapshot_sync_error() {
 }
 t "a sync fails behind a snapshot: it is not taken from the page cache" t_snapshot_sync_error 1
 
-# The group is idle, so no other event wakes the owner thread for the retry.
+# The kernel must retry a failed snapshot by a timer. The group is idle, so no other event wakes the
+# module's thread.
 t_snap_retried() {
 	cluster g 1 RetainEntries=10
-	# A heartbeat would trigger the retry, too.
+	# Make heartbeats rare, because a heartbeat would also trigger the retry.
 	ctl 1 set g ElectionTimeout=300s ProposeTimeout=600s Heartbeat=100s
 	inject 1 snapshot-crash 1
 	lines a 200 | propose g 1 -q
@@ -368,7 +371,8 @@ t_stall_follower() {
 }
 t "a follower's disk hangs: the others do not notice" t_stall_follower
 
-# Threads share a descriptor. One blocks in a read from a hung disk, which must not block the rest.
+# Several threads share a file descriptor. One thread blocks in a read from a hung disk, and the
+# other threads must still be able to use the descriptor.
 t_stall_reader() {
 	local pid
 	part t1 20 16
@@ -400,7 +404,8 @@ t_late_in_pass() {
 }
 t "a follower that is late in the middle of a pass reads its heartbeats first" t_late_in_pass
 
-# Nothing else wakes this node, and its timer has fired during the delay.
+# A follower's thread is delayed beyond its election timeout while the leader is paused. No message
+# will wake the thread again, so it must notice the expired timer by itself.
 t_late_alone() {
 	local hook
 	RAFT_ET=2s cluster g 2
@@ -424,7 +429,8 @@ t_late_proposal() {
 }
 t "a proposal whose time is up is readable, or its outcome is unknown" t_late_proposal 1
 
-# The group is stopped while the owner thread is delayed just after applying a command.
+# The module's thread is delayed just after it applies a command, and the group is stopped during
+# that delay. If the command is acknowledged, a reader must still receive it.
 t_late_stop() {
 	local hook reader writer
 	cluster g 1 ProposeTimeout=300s
@@ -558,8 +564,8 @@ t_decay() {
 }
 t "a record decays in the middle of a log: it is fetched again" t_decay
 
-# Only the stopped leader has the lost entries. The damaged node must report that it lacks them, and
-# must not vote for the third node, whose log is shorter.
+# A follower loses committed entries to corruption, and only the stopped leader still has them all.
+# The follower must report the loss, and must not vote for the third node, which missed entries.
 t_decay_waits() {
 	cluster g 3
 	lines kept 30 | propose g 1 -q
@@ -630,7 +636,8 @@ t_decay_end() {
 }
 t "the end of a log decays" t_decay_end
 
-# The last write before a crash is corrupted. The hard state covers it, so it is not a torn write.
+# The last record written before a crash is corrupted. The stored metadata shows that the write had
+# completed, so the node must report data loss rather than assume a torn write.
 t_decay_last() {
 	cluster g 3
 	lines kept 30 | propose g 1 -q
@@ -747,8 +754,9 @@ no_failures() {
 }
 t "what a member lacks cannot be read back: another one leads, and it catches up" t_unread_back
 
-# Entries that are applied but not yet durable here stay in memory, however low Memory is.
-# A stalled disk acknowledges nothing, so the commands must fit into the first congestion window.
+# A follower must keep applied entries in memory until they are on its disk, however low the Memory
+# setting is. With a stalled disk the follower acknowledges nothing, so the test sends only as many
+# commands as fit into the leader's initial congestion window.
 t_window_undurable() {
 	cluster g 3 -s 32M Memory=1 SnapshotAt=100
 	followers
@@ -768,7 +776,8 @@ t "what is applied and not on the disk stays in memory" t_window_undurable
 
 # --- Faults that must not affect other groups or peers -----------------------
 
-# With fault hooks the shared workqueue has four workers, not hundreds.
+# Hung disk reads of four groups must not block a fifth group. In a build with fault injection, the
+# shared workqueue has only four workers, so four hung reads would be enough to exhaust it.
 t_reads_hang() {
 	local i
 	for i in 1 2 3 4 g; do
@@ -819,10 +828,10 @@ t_queue_stalls() {
 	EOF
 	ns "$leader" tc qdisc add dev stuck root tbf rate 8bit burst 1600 limit 32mb
 	ip -n "n$leader" route add "10.77.0.$third/32" dev stuck
-	# Queue 10240 packets, which is fq_codel's limit. Restore the heartbeat interval afterwards,
-	# or a KASAN kernel has no time to commit.
+	# Send fast heartbeats until 10240 packets are queued, which is fq_codel's limit. Slow them
+	# down afterwards, or a KASAN kernel has no CPU time left to commit commands.
 	ctl "$leader" set -g g Heartbeat=1ms
-	# The queue cannot be full any sooner, and polling it is expensive.
+	# Filling the queue takes at least 10 s. Sleep first, because polling it is expensive.
 	sleep 10
 	RAFT_PATIENCE=$((RAFT_PATIENCE + 30)) until_true queued "$leader" 10240 || fail "node $leader sends nothing any more"
 	ctl "$leader" set -g g Heartbeat=100ms

@@ -3,7 +3,7 @@
 # filesystems.sh - a log's mtime (for backups), other sector sizes, and copy-on-write file systems.
 # machine: vm
 
-# mounted TYPE MIB: a new file system at /mnt/tfs, which gets the logs.
+# mounted TYPE MIB: creates a file system, mounts it at /mnt/tfs, and points RAFT_LOG there.
 mounted() {
 	part fs 0 "$2"
 	"mkfs.$1" -q /dev/mapper/fs
@@ -13,7 +13,8 @@ mounted() {
 	RAFT_LOG=/mnt/tfs/log
 }
 
-# rsync detects changes by the size and by the mtime in whole seconds.
+# A start and a stop must update the log's mtime, or rsync would skip the file in a backup. rsync
+# compares only the size, which is fixed, and the mtime in whole seconds.
 t_log_times() {
 	local step before
 	mounted ext4 8

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# neighbours.sh - the I/O class of the log's thread. `make latency` measures its effect.
+# neighbours.sh - the I/O scheduling class of the thread that writes the log. `make latency`
+# measures the effect of that class.
 # machine: um
 
 log_thread() { pgrep '^raft_wal/'; }

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# udev.sh - a log on a whole disk, beside udev with the distribution's rules.
+# udev.sh - a node keeps its log on a whole disk, which udev locks and probes under the
+# distribution's standard rules.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -11,7 +12,7 @@ is_locked() { ! flock -n "$@" true; }
 t_udev_whole_disk() {
 	[ "$LAB_GUEST" != installed ] || skip "this machine has its own udev"
 	modprobe dm_delay
-	# In simulated time, udev's probe takes no time unless the disk has latency.
+	# Give the disk latency. In simulated time, udev's probe would otherwise finish instantly.
 	truncate -s 4M "$TMP/image"
 	dmsetup create slow --table "0 8192 delay $(losetup --find --show "$TMP/image") 0 50"
 	disk=$(losetup --find --show --direct-io=on /dev/mapper/slow)

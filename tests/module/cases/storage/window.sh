@@ -21,7 +21,8 @@ t_window_bounded() {
 	until_true window_small 1 || fail "$(raft_get g 1 memory_used) bytes are in memory"
 	until_true window_moved 1 || fail "in memory from $(raft_get g 1 window) of $(raft_get g 1 last) on"
 	after=$(window_slab)
-	# Without eviction, each command would take over 1 KiB. KASAN quarantines freed memory.
+	# If entries stayed in memory, each command would take over 1 KiB. Skip the check under
+	# KASAN, which keeps freed memory in quarantine.
 	[ $((after - before)) -lt $((WINDOW_N / 3)) ] || grep -qw kasan_report /proc/kallsyms ||
 		fail "$((after - before)) KiB more after $WINDOW_N commands"
 	is "$(lab_in 1 cat /sys/class/raft/g/memory)" 65536 "memory in sysfs"
@@ -59,7 +60,7 @@ t_window_returns() {
 	is "$(raft_get g 1 window)" 1 "first index in memory"
 	ctl 1 snapshot g --empty >/dev/null
 	after=$(window_slab)
-	# The owner thread keeps 1 MiB of freed memory for other groups.
+	# Allow for the 1 MiB of freed memory that the module's thread caches for other groups.
 	[ $((after - before)) -lt 1700 ] || grep -qw kasan_report /proc/kallsyms ||
 		fail "$((after - before)) of $((full - before)) KiB stay in memory"
 }
@@ -128,10 +129,11 @@ t_window_snapshot() {
 	raft_level g 1 2 3
 	at=$(($(raft_get g "$leader" applied) - 1500))
 	until_true window_moved "$leader" || fail "nothing has left"
-	# This index was evicted long ago, so the snapshot's image is built from the log on disk.
+	# The entry at this index is no longer in memory, so the kernel must build the snapshot's
+	# Raft metadata from the log on disk.
 	is "$(echo "state at $at" | ctl "$leader" snapshot g --file - --index "$at")" "$at" "index of the snapshot"
 	is "$(raft_get g "$leader" first)" $((at + 1)) "first index of the log"
-	# All nodes must build the same image for this index.
+	# All nodes must build the same snapshot metadata for this index.
 	for i in 1 2 3; do
 		[ "$i" = "$leader" ] || echo "state at $at" | ctl "$i" snapshot g --file - --index "$at" --no-compact >/dev/null
 	done
@@ -162,7 +164,7 @@ t_window_cut() {
 	cluster g 1 -s 32M Memory=1 SnapshotAt=100
 	lines a 4000 | propose g 1 -q
 	until_true window_moved 1 || fail "nothing has left"
-	# Compaction overtakes a reader of evicted entries.
+	# Compaction drops entries that a reader has yet to read from the disk.
 	at=$(raft_get g 1 applied)
 	probe 1 overtaken g || rc=$?
 	is $rc 0 "exit code of the probe"
@@ -171,7 +173,7 @@ t_window_cut() {
 t "a reader of what is on the disk is overtaken by a cut" t_window_cut 1
 
 t_window_results() {
-	# A lagging state machine can report results for evicted entries.
+	# A lagging state machine can report results for entries that are no longer in memory.
 	cluster g 1 -s 32M Memory=1 SnapshotAt=100
 	window_fill 1 a 1000
 	until_true window_moved 1 || fail "nothing has left"
@@ -226,7 +228,8 @@ t_window_readers() {
 }
 realtime "readers at the end of a log that stays nowhere but on the disk" t_window_readers 1
 
-# Small commands share an allocation, on the proposing node and on its follower.
+# Small commands share one allocation, both on the proposing node and on its follower. With mixed
+# command sizes, the real memory use must stay within twice the reported memory_used.
 t_window_mixed_sizes() {
 	local before grown
 	! has_kasan || skip "KASAN keeps freed memory"
