@@ -102,7 +102,8 @@ t_leader_moved() {
 	lines moved 20 | propose g 2 -q
 	same_logs g 1 2 3 4
 	ctl 2 transfer -g g 1 >/dev/null
-	# Node 5 starts with the old file, because only the moved node's file gets edited.
+	# Node 5's configuration file still has node 1's old address, because an operator edits the
+	# file only on the node that moves.
 	sed -i "s/^Address = 10.77.0.1:7777/Address = 10.77.0.1:7000/" "$RAFT_DIR/g.conf"
 	raft_up g 5
 	same_logs g 1 2 3 4 5
@@ -111,7 +112,8 @@ t_leader_moved() {
 }
 t "a node that was off finds a leader that has moved meanwhile" t_leader_moved 5
 
-# The snapshot that a new node gets has the leader's old address.
+# A new node receives a snapshot that lists the leader at its old address. The node must still reach
+# the leader at the new address.
 t_snapshot_moved() {
 	local i
 	cluster g 3
@@ -170,7 +172,8 @@ t_barrier() {
 			[ "$(ctl "$i" read -g g --lease)" -ge "$index" ] || fail "lease at $i below $index"
 		done
 	done
-	# Start 200 readers on each node. The delay makes them share rounds.
+	# Start 200 readers on each node. The network delay makes their read barriers overlap, so
+	# that many readers share one round of quorum confirmation.
 	ns "$leader" tc qdisc add dev eth0 root netem delay 40ms
 	index=$(ctl "$leader" propose -g g many)
 	rounds=$(raft_get g "$leader" read_rounds)
@@ -189,7 +192,8 @@ t_barrier() {
 }
 t "the read barrier from every node, 200 readers at once at each" t_barrier
 
-# batch NODE MIN MAX: a thousand readers cost MIN to MAX rounds, and few messages.
+# batch NODE MIN MAX: runs 1000 concurrent read barriers on NODE. Together they must take between
+# MIN and MAX rounds of quorum confirmation, and at most 500 messages.
 batch() {
 	readers_together g "$1" 1000
 	echo "1000 readers at node $1: $rounds rounds, it sent $msgs messages"
@@ -281,7 +285,8 @@ t_set() {
 }
 t "settings change while it runs" t_set
 
-# Stops a node without a quorum while every kind of request is blocked on it. All must fail.
+# Stops a node that has no quorum, while reads, a membership change and a proposal are waiting on
+# that node. All these requests must fail.
 t_waiters_end() {
 	local k i pids
 	cluster g 3

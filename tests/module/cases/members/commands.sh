@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# commands.sh - members, transfer, barriers, settings and recovery as an operator
-# does them, with raftctl.
+# commands.sh - the raftctl commands for membership changes, leadership transfers, read barriers,
+# settings and recovery.
 # machine: um
 
 export RAFT_ET=$STOCK_ET
@@ -21,8 +21,9 @@ all_see() {
 	done
 }
 
-# On a busy host the leader may change at any time, and a new leader briefly refuses membership
-# changes. attempt fails only on such transient errors, so that callers retry them.
+# attempt CMD...: runs CMD and saves its exit code in $rc. Fails only on a transient error, which
+# the caller should retry. Such errors occur because the leader may change at any time on a busy
+# host, and a new leader briefly refuses membership changes.
 rc=0
 attempt() {
 	rc=0
@@ -34,7 +35,8 @@ do_it() {
 	until_true attempt "$@" && [ $rc = 0 ] || fail "$*: exit code $rc, $(cat "$TMP/err")"
 	cat "$TMP/out"
 }
-# denied CODE REGEX CMD...: like the function refused, but retries on transient errors.
+# denied CODE REGEX CMD...: retries CMD on transient errors. CMD must then exit with CODE, and print
+# an error that matches REGEX.
 denied() {
 	local code=$1 regex=$2
 	shift 2
@@ -87,7 +89,7 @@ t_ctl_add_remove() {
 	all_see g "1 voter,2 voter,3 voter,4 voter," 1 2 3 4
 	[ "$index" -gt 200 ] || fail "index $index of the configuration"
 	is "$(ctl 4 show g config_index)" "$index" "config_index at 4"
-	# The quorum is three of four, so it needs the new voter.
+	# Stop one follower. The quorum is three of four, so a commit now needs the new voter.
 	follower=$((leader % 3 + 1))
 	raft_down g $follower
 	ctl 4 propose -g g from-4 >/dev/null
@@ -179,7 +181,7 @@ t_ctl_given_up() {
 	denied 1 'given up: the new node did not catch up' \
 		ctl 2 member add -g g "4=$(at 4)" --timeout 300s
 	all_see g "1 voter,2 voter,3 voter," 1 2 3
-	# Every member reports which node was given up and why, even after a restart.
+	# Every member must report which new node failed to catch up and why, even after a restart.
 	raft_level g 1 2 3
 	raft_down g 3
 	raft_up g 3
@@ -240,7 +242,8 @@ t_ctl_down_transfers() {
 	ctl "$(printf '%s\n' "${rest[@]}" | grep -vx "$leader")" down g --no-transfer
 	ctl "$leader" down g 2>"$TMP/err"
 	grep -q 'no other node took over' "$TMP/err" || fail "down said: $(cat "$TMP/err")"
-	# --fresh skips the twenty minutes for which the nodes promised not to vote.
+	# After a restart, the nodes would refuse to vote for their previous election timeout of
+	# twenty minutes. --fresh skips that wait.
 	for i in 1 2 3; do ctl "$i" up "$RAFT_DIR/g.conf" --node "$i" --fresh; done
 	leader=$(raft_wait_leader g 1 2 3)
 	ctl "$leader" stop g --no-transfer
@@ -299,7 +302,8 @@ t_ctl_set() {
 	cp "$RAFT_DIR/shown.conf" "$RAFT_DIR/s/g.conf"
 	ctl 1 sync "$RAFT_DIR/s/g.conf" >"$TMP/sync"
 	is "$(cat "$TMP/sync")" "" "what differs from showconf"
-	# A sync with the original file restores its values, and the defaults for the rest.
+	# raftctl sync restores the settings in the original file, and resets all others to
+	# defaults.
 	ctl 1 sync "$RAFT_DIR/g.conf" >"$TMP/sync"
 	grep -qx 'PreVote = on' "$TMP/sync" || fail "sync said: $(cat "$TMP/sync")"
 	grep -qx 'MaxBatch = 64' "$TMP/sync" || fail "sync said: $(cat "$TMP/sync")"
@@ -387,7 +391,7 @@ t_ctl_join_refused() {
 	blank_node g 4
 	refused 5 'no answer from 10.77.0.3:7001' \
 		ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.0.3:7001 --timeout 2s
-	# The node has another group id. The member reports that in the kernel log.
+	# The joining node has the wrong group id. The contacted member logs that in the kernel log.
 	blank_node g 5 Id=0x1234
 	refused 5 'no answer from .* no member of group 0x0000000000001234' join 5 1 --timeout 2s
 	klog_has 'node 5 at 10.77.0.5:7000 asks to be let into group 0x0000000000001234, which is not here' ||
@@ -428,7 +432,8 @@ t_ctl_join_refused() {
 }
 t "raftctl join is refused with words" t_ctl_join_refused 5
 
-# The contacted member misses the join's entry, and gets a snapshot with a later configuration.
+# Node 4 joins through a follower that misses the entry that adds node 4. The follower receives a
+# snapshot with a later configuration instead. The join must still succeed.
 t_ctl_join_in_snapshot() {
 	local via hook pid index
 	cluster g 3
@@ -525,7 +530,7 @@ t_ctl_recover() {
 	once 50 kept
 	is "$(tail -n 1 "$TMP/log")" new-1 "the end of the new log"
 	is "$(raft_log g 2 | tail -n 1)" old-2 "the end of the old log"
-	# Then the others come back as new nodes.
+	# Add the other two machines to the recovered group, with empty logs.
 	raft_down g 2 3
 	n=$(sed -n 's/^Id = \(0x.*\)/\1/p' "$RAFT_DIR/new.1/g.conf")
 	for i in 2 3; do
@@ -551,7 +556,8 @@ t_ctl_recover_device() {
 }
 t "raftctl recover makes no file beside a device" t_ctl_recover_device
 
-# The log has no configuration entry yet. Listed alone in its file, node 1 would cause split brain.
+# Until the log has a configuration entry, the [Peer] sections define the members. Node 1 must
+# refuse a file that was edited to list only node 1, because that would cause split brain.
 t_ctl_peers_edited() {
 	cluster g 3
 	lines kept 5 | propose g 1 -q
@@ -574,7 +580,8 @@ t_ctl_peers_edited() {
 }
 t "a node refuses a file from which members were deleted" t_ctl_peers_edited
 
-# The file is edited while only node 1 has the first membership change, which is then truncated.
+# Only node 1 has the first membership change in its log when its [Peer] list is edited. A new
+# leader then truncates that entry. Node 1 must not fall back on the edited list.
 t_ctl_peers_overruled() {
 	local others
 	cluster g 3

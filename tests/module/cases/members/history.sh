@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# history.sh - an operator's mistake is refused or raises an alarm, and never mixes two histories.
+# history.sh - operator errors that could mix unrelated or diverged logs (histories). Each error
+# must be refused or raise an alarm.
 # machine: um
 
 new_log() { local i; for i; do rm -f "$RAFT_DIR/g.$i".*; done; }
-# A copy of a running node's files is what a power failure would leave.
+# Copies a node's files. If the node is running, the copy is like its disk after a power failure.
 save_disk() { mkdir -p "$TMP/disk$1"; cp "$RAFT_DIR/g.$1".* "$TMP/disk$1/"; }
 restore_disk() { new_log "$1"; cp "$TMP/disk$1"/* "$RAFT_DIR/"; }
 small_cluster() { cluster g 3 -s 1M "$@"; }
@@ -122,7 +123,8 @@ t_history_restored() {
 }
 t "a restored disk loses commands: the node that has them keeps them, and raises an alarm" t_history_restored
 
-# The copies get their own addresses in the file, but the snapshot has those of the originals.
+# All three nodes are cloned, and the clones' configuration file gets new addresses. Their snapshots
+# still list the original addresses, so the clones contact the original nodes.
 t_history_clone() {
 	local i term
 	(umask 077; ctl 1 genkey >"$TMP/key")

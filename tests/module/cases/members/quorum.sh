@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# quorum.sh - a mistyped id does not cost the quorum.
+# quorum.sh - a membership change that would lose the quorum, as after a mistyped id, is refused.
 # machine: um
 
 t_wrong_id() {

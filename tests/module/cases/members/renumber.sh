@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# renumber.sh - raftctl renumber, and the address overrides of the kernel.
+# renumber.sh - raftctl renumber gives nodes new addresses. The kernel keeps each new address as an
+# override until the address is in the log.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
@@ -27,7 +28,8 @@ has_addresses() {
 	status_has "$1" . && ! grep -q '^  MOV' "$TMP/page" &&
 		[ "$(ctl "$1" member list g | cut -f3 | sed s/:7000// | xargs)" = "$2" ]
 }
-# addresses_logged 'ADDRESS...' I...: these nodes agree on the addresses, and commit.
+# addresses_logged 'ADDRESS...' I...: waits until each node I lists these member addresses, and
+# checks that the node can commit a command.
 addresses_logged() {
 	local i
 	for i in "${@:2}"; do
@@ -59,7 +61,8 @@ t_renumber_all() {
 	on 2 up --boot --wait-address 20s g &
 	renumber "$RENUMBERED" 2
 	wait $!
-	# Node 3's override must outlast the entries for the others, their compaction, and a reboot.
+	# Node 3 is down, so its new address is only a local override on nodes 1 and 2. They must
+	# keep that override when they log their own addresses, compact their logs and reboot.
 	for i in 1 2; do
 		status_says $i '^  1 +10.88'
 		status_says $i '^  2 +10.88'
@@ -86,7 +89,7 @@ t_renumber_peer_files() {
 	renumber "$RENUMBERED" 2 3
 	addresses_logged '10.88.0.1 10.88.0.2 10.88.0.3' 1 2 3
 	sed s/10.77/10.88/ "$RAFT_DIR/g.conf" | cmp - "$TMP/node3/etc/g.conf"
-	# With a new log, node 1 knows only the outdated [Peer] of the leader.
+	# After losing its log, node 1 knows only the leader's old address, from its [Peer] section.
 	ctl 2 transfer g 2
 	stop 1
 	rm "$TMP"/node1/lib/g.{log,snap.?}
@@ -104,7 +107,7 @@ t_renumber_swap() {
 	refused 1 'nodes 1 and 2 would both be at' renumber 1=10.77.0.2 1
 	renumber '1=10.77.0.2 2=10.77.0.1' 1 2
 	addresses_logged '10.77.0.2 10.77.0.1' 1 2
-	# Now the addresses are in the log.
+	# Swap back. This time, the old addresses come from the log instead of the [Peer] sections.
 	readdress 1 10.77.0.1
 	readdress 2 10.77.0.2
 	renumber '1=10.77.0.1 2=10.77.0.2' 1 2
@@ -124,7 +127,7 @@ t_renumber_port_family() {
 	refused 0 'restart the programs' renumber 2=10.77.0.2:7002 2
 	renumber 2=10.77.0.2:7002 1
 	addresses_logged '10.77.0.1:7001 10.77.0.2:7002' 1 2
-	# Both machines keep their IPv4 addresses.
+	# Move to IPv6 while both machines still have their IPv4 addresses.
 	renumber 1=fd77::1 1
 	renumber '1=fd77::1 2=fd77::2' 2 1
 	addresses_logged '[fd77::1]:7001 [fd77::2]:7002' 1 2
@@ -144,14 +147,15 @@ t_renumber_wrong() {
 	refused 1 'knows no member 4' renumber 4=10.77.0.9 1
 	refused 1 'does not have the address' renumber 1=10.77.0.9 1
 	refused 2 loopback renumber 1=127.0.0.1 1
-	# A mistyped id names a learner that is down. A learner sends nothing until it is contacted.
+	# The operator mistypes an id, and so renumbers a stopped learner. A learner sends nothing
+	# until it is contacted, so the leader must keep trying the old address.
 	stop 3
 	renumber 3=10.77.0.9 1
 	sleep 5
 	boot 3
 	klog_gets 'node 3 answers at its old address, so its new address is discarded'
 	addresses_logged '10.77.0.1 10.77.0.2 10.77.0.3' 1 3
-	# A mistyped address, at which another member answers.
+	# The operator mistypes node 2's new address, and node 3 answers at the mistyped address.
 	readdress 2 10.77.0.22
 	readdress 3 10.77.0.3 10.77.0.23
 	renumber 2=10.77.0.23 1
@@ -161,7 +165,7 @@ t_renumber_wrong() {
 	is "$(raft_get g 1 config_index)" "$index" "the configuration"
 	renumber 2=10.77.0.22 1 3
 	addresses_logged '10.77.0.1 10.77.0.22 10.77.0.3' 1 2 3
-	# The leader names an address of its own that the others cannot reach.
+	# The leader is renumbered to a local address that the other nodes cannot reach.
 	ctl 1 transfer g 1
 	readdress 1 10.77.0.1 172.17.0.1
 	renumber 1=172.17.0.1 1
@@ -184,7 +188,8 @@ t_renumber_clone() {
 	refused 4 . ctl 4 status g
 	boot 4
 	for i in 1 4; do refused 1 'node 3 still answers' renumber 3=10.77.0.4 $i; done
-	# A firewall hides the original from raftctl, but not from the kernel.
+	# A firewall on the original node 3 drops raftctl's queries, but passes the module's
+	# traffic. So only the kernel can notice that the original still runs.
 	original=$(raft_get g 3 incarnation)
 	ns 3 nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }
 		add rule inet t in udp sport != 7000 drop'
@@ -206,7 +211,8 @@ t_renumber_ended() {
 	stop 1 2 3
 	boot 1 2
 	addresses_logged '10.77.0.1 10.77.0.2 10.77.0.3' 1 2
-	# Another change ends an override, too, and so does a removal.
+	# The kernel must also discard a pending new address (an override) if raftctl member changes
+	# that node's address or removes the node.
 	renumber 3=10.77.0.9 1
 	ctl 1 member address g 3=10.77.0.8:7000
 	ctl 1 member address g 3=10.77.0.3:7000
@@ -220,7 +226,8 @@ t_renumber_ended() {
 }
 t "an override that has ended stays ended when the node moves back" t_renumber_ended
 
-# Node 3 never moves, so its old address answers each round of probes.
+# Node 3 is renumbered but never moves, so it answers the leader's probes at its old address. A
+# replayed copy of such an answer must not count again.
 t_renumber_replayed() {
 	three
 	until_true ctl 1 transfer g 1
@@ -244,7 +251,8 @@ t_renumber_fails() {
 	refused 4 . ctl 1 status g
 	cmp "$TMP/before" "$TMP/node1/etc/g.conf"
 	is "$(<"$file")" text "the foreign file"
-	# The file system fails before the override ends.
+	# Fill the file system of the overrides file, so that the kernel cannot erase node 2's new
+	# address from that file when node 2 is removed.
 	mkdir -p /mnt/tstate
 	mount -t tmpfs -o size=4k tmpfs /mnt/tstate
 	rm "$file"

@@ -43,7 +43,8 @@ t_witness() {
 }
 t "a witness with 1 MiB in a group that has more" t_witness
 
-# The leader encodes a batch once for all followers. The larger batches overflow that cache.
+# The leader caches an encoded batch for reuse across followers, but witnesses must get the batch
+# without its commands. The test uses batches that fit into the cache, and batches that do not.
 t_witness_batches() {
 	local i leader
 	raft_conf g 5
