@@ -13,7 +13,8 @@ echoes_received() { ns "$1" grep '^Icmp: [0-9]' /proc/net/snmp | cut -d' ' -f10;
 t_gate() {
 	local old before
 	holders 3
-	# Nothing runs on the old node any more, not even the module's thread.
+	# Freeze raftctl lead and its guard process on the node that has the address. If the build
+	# has fault injection, pause the module's thread too.
 	old=$at
 	signal_both STOP "$old"
 	[ -z "${TEST_FAULTS:-}" ] || echo pause >"$(hooks "$old")"
@@ -25,7 +26,8 @@ t_gate() {
 	pings 4 "10.88.0.$old" || fail "the gate blocks the machine's own address"
 	sleep 0.5
 	is "$(echoes_received "$old")" $((before + 1)) "requests that reached the old node"
-	# The gate covers new interfaces, and does not open in a later term.
+	# The packet filter must also block the floating address on a new interface, and must keep
+	# blocking it when the node becomes leader again in a later term.
 	ip -n labbr link set "s$old" nomaster
 	ip -n labbr link add new up master br1 type veth peer name eth2 address 02:00:00:00:00:09 netns "n$old"
 	ip -n "n$old" link set eth2 up
@@ -89,7 +91,7 @@ t_address_fit() {
 	grep -q "\"id\":$second,\"fitness\":\"unfit\"" "$TMP/json" || fail "a follower says $(<"$TMP/json")"
 	is "$(ctl "$first" metrics | sed -n 's/^raft_service_\(.*\){.*}/\1/p' | xargs)" \
 		"running 1 fit 0 starts_total 1" metrics
-	# With no fit node left, the address stays.
+	# When all nodes are unhealthy, the floating address must stay on its current node.
 	touch "$TMP/sick.$at"
 	reports "$first" degraded
 	refused 1 'not fit' ctl "$first" lead g --status
@@ -97,7 +99,8 @@ t_address_fit() {
 	ip -n labbr link set "s$first" up
 	moves "the return of the link"
 	is "$at" "$first" "the node with the address"
-	# An unfit keeper is better than a frozen one.
+	# Freeze raftctl lead on the only healthy node. The address must move to another node, even
+	# though the health check fails there.
 	signal_both STOP "$at"
 	moves "a frozen keeper"
 	pull "$at"

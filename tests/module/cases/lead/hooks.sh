@@ -6,7 +6,8 @@
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
 
-# Each hook logs its node, its token, and whether the client can ping the address as the hook ends.
+# hooked N [OPTION...]: runs raftctl lead with both hooks on N nodes. Each hook finally logs its
+# node, whether the client can ping the floating address, and its fencing token.
 hooked() {
 	cat >"$TMP/hook" <<-END
 		[ ! -e $TMP/\$1.\$NODE ] || . $TMP/\$1.\$NODE
@@ -125,7 +126,7 @@ t_hooks_return() {
 	reports 1 running
 	ip -n n1 addr flush dev eth1
 	until_true has_route || fail "the route does not come back with the address"
-	# The keeper never sees the link down.
+	# Freeze raftctl lead while the link goes down and up, so that it never sees the down state.
 	kill -STOP "${keeper[1]}"
 	printf 'link set eth1 %s\n' down up | ip -n n1 -batch -
 	sleep 1.5

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# log.sh - a failing service, and the log that its starts are written to.
+# log.sh - raftctl lead writes to the Raft log whenever it starts a service. These cases test
+# services that keep failing or moving, and logs that fill up.
 # machine: um
 
 # shellcheck source=tests/module/holders.sh
@@ -15,7 +16,7 @@ failing_service() {
 	ADDRESSES=()
 	SERVICE=(--stop 1s --check true -- sh -c "echo >>$TMP/starts; test -e $TMP/mended && exec sleep 1d")
 }
-# old_starts N: fills the log as a long series of starts would.
+# old_starts N: proposes N records of raftctl lead, as many restarts of a service would.
 old_starts() { seq -f 'lead release line=9%0130g' "$1" | propose g 1 -q --batch 50; }
 
 t_lead_log() {
@@ -39,14 +40,14 @@ t_lead_foreign_command() {
 	sleep 25
 	keeper_says 1 'no restart for 32 s'
 	refused 1 'full' old_starts 5000
-	# A refused batch leaves room for single commands.
+	# Single commands may still fit after a batch was refused. Use up that space too.
 	while old_starts 1 2>/dev/null; do :; done
 	refused 1 'the log is full.*RetainEntries' ctl 1 lead g --status
 	status_says 1 'the service cannot move.*RetainEntries'
 	is "$(raft_log g 1 | sed -n 1p)" 'lead the way' "the first command"
 	touch "$TMP/mended"
 	ctl 1 set g RetainEntries=100
-	# Allow time for the keeper's restart backoff.
+	# Allow time for the backoff with which raftctl lead restarts the service.
 	RAFT_PATIENCE=120 reports 1 running
 }
 t "another program's command is kept, and restarts slow down further instead" t_lead_foreign_command 1
@@ -75,7 +76,8 @@ t_lead_flaps() {
 }
 t "flapping links do not fill a log that has another program's command" t_lead_flaps 4
 
-# full_log SIZE: three nodes keep an address, and another program has filled their log.
+# full_log SIZE: runs raftctl lead with a floating address on three nodes, and fills their logs with
+# the commands of another program.
 full_log() {
 	local i
 	rm -rf /run/raft

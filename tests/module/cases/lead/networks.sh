@@ -32,7 +32,8 @@ t "a guest's port does not hide that a bridge has lost its uplink" t_address_bri
 
 t_address_announce() {
 	holders 1
-	# The next periodic announcement is then more than five seconds away.
+	# Wait until the next periodic announcement of the floating address is over five seconds
+	# away, so that only an immediate announcement can update the client.
 	sleep 14
 	ip -n n1 link set eth1 address 02:00:00:00:01:01
 	sleep 1
@@ -77,7 +78,7 @@ t_address_source() {
 	reports "$leader" running
 	term=$(raft_get g "$leader" term)
 	routes_from "10.77.0.$leader" || fail "the keeper has taken over the route to a member"
-	# For a moment, the floating address is the machine's only one.
+	# Briefly delete the machine's own address, which leaves only the floating address.
 	ip -n "n$leader" addr del "10.77.0.$leader/32" dev eth0
 	sleep 0.3
 	own_address "$leader"

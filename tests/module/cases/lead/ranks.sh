@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# ranks.sh - raftctl lead: the service goes to the node that is closest to serving.
+# ranks.sh - raftctl lead ranks the nodes by their links, health checks and hook results. The
+# service must move to the node with the best rank.
 # machine: um
 
 # shellcheck source=tests/module/holders.sh
@@ -79,7 +80,7 @@ t_rank_shared_outage() {
 	rm -rf /run/raft
 	ADDRESSES=()
 	cluster g 3
-	# As the unit does, restart a keeper that has exited.
+	# Restart raftctl lead whenever it exits, as its systemd unit would.
 	for i in 1 2 3; do
 		while [ ! -e "$TMP/over" ]; do
 			hold $i -- sh -c "test -e $TMP/mended && exec sleep 1d; sleep 1; exit 1"
@@ -95,7 +96,8 @@ t_rank_shared_outage() {
 }
 t "a program that exits everywhere makes no node pause for more than 5 minutes" t_rank_shared_outage
 
-# only_standbys_mended: the hook has failed on all nodes, and now fails only on the holder.
+# only_standbys_mended: waits until --post-up has failed on all nodes. Then repairs the hook on
+# every node except the one that has the floating address.
 only_standbys_mended() {
 	local i
 	for i in 1 2 3; do keeper_says $i '--post-up exited with status 1'; done
@@ -127,8 +129,8 @@ t_rank_holder_saw_work() {
 }
 t "a restarted standby is soon tried again if the holder has seen the hook work" t_rank_holder_saw_work 4
 
-# verdicts RESULT...: runs a keeper whose checks exit with these codes. Prints the number of each
-# check, and each change to fit or unfit.
+# verdicts RESULT...: runs raftctl lead with a health check that exits with these codes in turn.
+# Prints the sequence number of each check, and "fit" or "unfit" when the node's health changes.
 verdicts() {
 	printf '%s\n' "$@" | cat -n >"$TMP/results"
 	hold 1 --rise 2 --fall 2 --check 'read n result <&5; echo "check $n" >&2; exit $result' 5<"$TMP/results"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# saved.sh - raftctl lead --enable, --show and --disable. suites/nginx.sh has them under systemd.
+# saved.sh - raftctl lead --enable, --show and --disable, which manage a service's saved options.
+# suites/nginx.sh tests these commands under systemd.
 # machine: um
 
 # shellcheck source=tests/module/holders.sh
@@ -76,8 +77,8 @@ mock_systemd() {
 	END
 	chmod +x "$TMP/bin/systemctl"
 }
-# under_systemd COMMANDS: runs them with the mock. Hiding /proc/1 makes raftctl assume that it is in
-# systemd's network namespace.
+# under_systemd COMMANDS: runs COMMANDS on machine 1 with the mock systemctl. Hiding /proc/1 makes
+# raftctl assume that it is in systemd's network namespace.
 under_systemd() {
 	on_machine 1 "mount -n -t tmpfs -o X-mount.mkdir none /run/systemd; mkdir /run/systemd/system
 		mount -n -t tmpfs none /proc/1; PATH=$TMP/bin:\$PATH; $1"

@@ -11,7 +11,7 @@
 TICKS=$TMP/ticks
 declare -A keeper
 
-# keepers N [OPTION...]: starts N nodes with a keeper each, and waits for the service to start.
+# keepers N [OPTION...]: starts N nodes, runs raftctl lead on each, and waits for the service.
 keepers() {
 	local i n=$1
 	shift
@@ -22,7 +22,7 @@ keepers() {
 	starts
 }
 
-# keep I [OPTION...]: starts a keeper on node I.
+# keep I [OPTION...]: starts raftctl lead (the keeper of the service) on node I.
 keep() {
 	local i=$1
 	( NODE=$i service_at "$i" --stop 2s "${@:2}" ) 2>>"$TMP/keeper.$i" &
@@ -40,14 +40,15 @@ t_lead() {
 	until_true ctl 2 lead g --status
 	is "$(ctl 2 lead g --status)" "node $at, token $token" "--status"
 	refused 1 "another raftctl lead of node $at runs here" ctl "$at" lead g --stop 1s -- true
-	# The service follows a transfer without a wait, because the old leader logs a release.
+	# After a leadership transfer, the old leader logs a "lead release" record once its service
+	# has stopped. The new leader can then start the service without further waiting.
 	first=$at
 	ctl 1 transfer g $((first % 3 + 1)) >/dev/null
 	starts
 	is "$at" $((first % 3 + 1)) "where it runs after a transfer"
 	ctl "$at" tail g --no-follow | grep -B 9 "^lead claim node=$at " | grep -q '^lead release' ||
 		fail "no release before the claim: $(ctl "$at" tail g --no-follow)"
-	# When an operator stops the keeper, leadership moves to another node.
+	# When an operator stops raftctl lead, leadership moves to another node.
 	first=$at
 	kill "${keeper[$first]}"
 	kill -KILL "$(pgrep -P "${keeper[$first]}" -x sh)"
@@ -123,7 +124,8 @@ t_lead_trouble() {
 }
 realtime "raftctl lead: never two, whatever is cut off, frozen or killed" t_lead_trouble
 
-# With keeper and guard frozen, nothing stops the service. The checker must detect two instances.
+# Tests the checker itself. With raftctl lead and its guard process frozen, nothing stops the
+# service on a partitioned node, so the checker must detect two running instances.
 t_lead_two() {
 	local i guard
 	keepers 3
@@ -136,12 +138,14 @@ t_lead_two() {
 seen_two() { [ -n "$(two)" ]; }
 t "raftctl lead: two run if keeper and guard stand still, and the judge sees it" t_lead_two
 
-# The remaining cases cover minutes, and each tick costs CPU time.
+# The test service records a tick at this interval. The remaining cases run for minutes, so they use
+# a longer interval to save CPU time.
 export TICK_MS=50
 
 said() { until_true grep -q "$2" "$TMP/keeper.$1" || fail "node $1 does not say '$2': $(tail "$TMP/keeper.$1")"; }
 
-# Kills the service, guard and keeper together, as systemd does to a unit that does not stop.
+# Kills the service, raftctl lead and its guard process together, as systemd does to a unit that
+# does not stop.
 t_lead_killed() {
 	local first
 	keepers 3

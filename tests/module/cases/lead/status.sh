@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# status.sh - raftctl lead --status and the metrics: a starting service, and other holders.
+# status.sh - raftctl lead --status and the metrics report a service that is still starting, and
+# other machines that answer for the floating address.
 # machine: um
 
 # shellcheck source=tests/module/holders.sh

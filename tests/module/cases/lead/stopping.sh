@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# stopping.sh - raftctl lead: the status and the rank of a node whose service is slow to stop.
+# stopping.sh - raftctl lead with a service that is slow to stop: the reported status, and how long
+# the other nodes wait before they take over.
 # machine: um
 
 # shellcheck source=tests/module/holders.sh
@@ -93,7 +94,8 @@ t_stuck_claim_compacted() {
 }
 t "a keeper that never saw the claim also waits for the stop" t_stuck_claim_compacted 4
 
-# Node 1 runs no keeper. The test proposes its claims, and reports it as unfit with the lowest rank.
+# Node 1 does not run raftctl lead. The test imitates a service that is still stopping there: it
+# proposes node 1's "lead claim" records, and reports node 1 as unfit with the lowest rank.
 t_unawaited_claims() {
 	local parts
 	rm -rf /run/raft
