@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# leave.sh - raftctl leave, the services of its node, and their units.
+# leave.sh - raftctl leave stops the services that use the node, and disables their systemd units.
 # machine: um
 
 # shellcheck source=tests/module/units.sh
@@ -13,7 +13,8 @@ no_unit_remains() {
 
 t_unit_leave() {
 	local i
-	# The service takes longer to stop than the next leader would wait.
+	# This service needs 40 s to stop. That is longer than the next leader would wait before
+	# starting its own instance.
 	cat >"$TMP/service" <<-EOF
 		trap 'sleep 40; echo stop \$1 >>$TMP/events; exit' TERM
 		echo start \$1 >>$TMP/events
@@ -68,7 +69,8 @@ t_unit_leave_stuck() {
 	keeper=$(at 1 'systemctl show -P MainPID raft-lead@demo')
 	refused 1 'have not ended' systemd_on 1 'raftctl leave demo --force'
 	is "$(at 1 'systemctl show -P MainPID raft-lead@demo')" "$keeper" "the keeper"
-	# Without this file, leave detects the stuck service only after it has stopped the unit.
+	# Delete the status file of raftctl lead. raftctl leave then detects the stuck service only
+	# after it has stopped the unit.
 	at 1 'rm /run/raft/demo.1.service'
 	refused 1 'have not ended' systemd_on 1 'raftctl leave demo'
 	is_member 1

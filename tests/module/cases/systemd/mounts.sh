@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# mounts.sh - no log is made beneath a mount that would hide it.
+# mounts.sh - raftctl creates no log under an unmounted mount point, where the mount would hide it.
 # machine: um
 
 # shellcheck source=tests/module/units.sh
@@ -37,7 +37,8 @@ t_mount_join() {
 	systemd_boot 2 3
 	data_disk 2
 	after_mounting 2 "raftctl join demo 10.77.0.1 <$TMP/token"
-	# Only the snapshots of this node are beneath the mount.
+	# Node 3 has its log on a block device, so only its snapshot files are under the mount
+	# point.
 	truncate -s 1M "$TMP/image"
 	disk=$(losetup --find --show "$TMP/image")
 	data_disk 3
@@ -53,7 +54,7 @@ t_mount_elsewhere() {
 	mkdir -p "$TMP/disk" $point
 	unit_file 1 'lab-data\x2ddisk.mount' '[Mount]' "What=$TMP/disk" Where=$point Options=bind
 	echo "Log = $point/raft/demo.log" >>"$TMP/node1/etc/demo.conf"
-	# The unit does not need this mount, which may never be used.
+	# raft@demo does not depend on this mount, so it may never be mounted. raftctl only warns.
 	refused 0 'warning: .* would hide' at 1 'systemctl stop raft@demo; raftctl up demo; systemctl stop raft@demo'
 	unit_file 1 raft@demo.service.d/own.conf '[Unit]' RequiresMountsFor=$point
 	refused 0 'warning: .* would hide' at 1 "raftctl up demo; sleep 3; systemctl is-active raft@demo; ! mountpoint $point"

@@ -15,7 +15,7 @@ t_unit_up() {
 	raft_wait_leader demo 1 2
 	ctl 1 transfer demo 1
 	systemd_shutdown 1
-	# Without node 1, node 2 could not have won an election.
+	# Node 2 cannot win an election alone. If it leads, node 1 handed over before it shut down.
 	is "$(raft_get demo 2 role)" leader "node 2 after the leader's shutdown"
 	systemd_boot 1
 	unit_gets 1 active raft@demo
@@ -52,7 +52,8 @@ t_unit_failed_join() {
 	local verb
 	demo 1
 	systemd_boot 2
-	# This node hears only the answers to raftctl's own queries, so its join fails late.
+	# Node 2's firewall passes only the replies to raftctl's queries. So the join passes its
+	# initial checks, and fails later because no log entry arrives.
 	queries_only 2
 	ctl 1 set demo ElectionTimeout=400ms
 	for verb in disable enable; do
@@ -123,7 +124,8 @@ ONESHOT=('[Service]' Type=oneshot RemainAfterExit=yes)
 
 t_unit_console() {
 	demo 1
-	# A console login inherits this variable from getty@.service.
+	# systemd sets INVOCATION_ID in every unit, but a console login also inherits it from
+	# getty@.service. raftctl must not conclude that it runs inside raft@demo.
 	at 1 'systemctl stop raft@demo; INVOCATION_ID=1 raftctl up demo; systemctl reload raft@demo'
 	at 1 'systemctl stop raft@demo'
 	refused 4 . ctl 1 status demo
@@ -141,7 +143,7 @@ t_unit_first_boot() {
 			"ExecStart=sh -c 'raftctl ${commands[i]}'" 'ExecStart=systemctl is-active raft@demo'
 	done
 	at 1 'systemctl start first'
-	# Here the job of raft@demo is already queued.
+	# On machine 2, the start job of raft@demo is already queued when raftctl join runs.
 	at 2 'systemctl start first raft@demo'
 }
 t "create and join activate the unit from a unit that is ordered before it" t_unit_first_boot 2
