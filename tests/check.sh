@@ -4,13 +4,13 @@
 #
 #   check.sh [--host | --full | --long] [STEP[:PART]...]      all steps of the tier, or the named ones
 #
-# runner/steps.txt lists the steps, and runner/parts.sh divides them. A part prints TAP into a log
-# in build/check. It also fails if it exits non-zero without a "not ok" line, reports no test, does
-# not meet its plan, or exceeds its time limit.
+# runner/steps.txt lists the steps. runner/parts.sh divides long steps into parts, which run as
+# separate jobs. Each part prints TAP into a log in build/check. A part fails if it prints "not ok",
+# exits non-zero, reports no test, does not meet its TAP plan, or exceeds its time limit.
 #
-# The full and the long tier record each part that passes. Until one of its inputs changes, a repeated
-# call counts the record instead. Named steps always run. The summary also names parts that failed
-# earlier with the same inputs, because a second try can hide a rare bug.
+# The full and the long tier cache the result of each part that passes. Later runs reuse the result
+# until an input of the part changes. Steps given on the command line always run. The summary also
+# lists parts that failed earlier with the same inputs, because a second try can hide a rare bug.
 #
 #   CHECK_STRICT=1    a skip for a missing package, privilege or release is a failure
 #   CHECK_LIMIT=N     seconds for each part
@@ -24,7 +24,7 @@ cd "$(dirname "$0")/.." || exit 2
 
 out=build/check lanes=$(nproc) tier=quick only=()
 strict=${CHECK_STRICT:-} limit=${CHECK_LIMIT:-}
-# The harness runs this script inside a step.
+# The tests in tests/harness run this script recursively, and must not inherit these settings.
 unset CHECK_STRICT CHECK_LIMIT CHECK_HOST CHECK_GUESTS HOSTFLAGS_EXTRA
 for word; do
 	case $word in
@@ -32,11 +32,12 @@ for word; do
 	*) only+=("$word") ;;
 	esac
 done
-# The host tier runs its steps at the size of the quick tier. -j replaces make's jobserver.
+# The steps do the same amount of work in the host tier as in the quick tier. MAKEFLAGS is
+# overwritten, so that builds use all CPUs instead of the jobserver of a calling make.
 export TIER=${tier/host/quick} MAKEFLAGS=-j$lanes LC_ALL=C PYTHONDONTWRITEBYTECODE=1
 # Line tables are enough for a backtrace, and compile faster than full debug information.
 [ "$tier" != host ] || export CHECK_HOST=1 CFLAGS=${CFLAGS--g1}
-# A new warning of another distribution's compiler must not prevent the tests.
+# Use -Werror only on Debian. Other compilers may have new warnings, which must not stop the tests.
 ! is_debian || export HOSTFLAGS_EXTRA=-Werror
 use_ccache
 records=$out/passed/$TIER
@@ -68,7 +69,8 @@ read_steps() {
 	done
 }
 
-# lab_obstacle GROUP...: prints why this machine cannot run a step that needs them, if it cannot.
+# lab_obstacle GROUP...: prints what this machine lacks to run a step that needs these package
+# groups of tools/lab/deps.sh. The output is empty if the step can run.
 lab_obstacle() {
 	local absent
 	is_debian || { echo "Debian 12 or 13 on x86_64"; return; }
@@ -79,7 +81,8 @@ lab_obstacle() {
 
 boots_guest() { [[ ${kind[$1]} != kernel && ${lab[$1]} == @(um|vm)* ]]; }
 
-# enqueue STEP: adds its parts, or those that were named.
+# enqueue STEP: adds all parts of STEP to the queue. If the command line selects parts of this step
+# (as STEP:PART), only those parts are added.
 enqueue() {
 	local step=$1 groups=${lab[$1]} parts='' word
 	# shellcheck disable=SC2086
@@ -98,7 +101,8 @@ enqueue() {
 	! boots_guest "$step" || export CHECK_GUESTS=1
 }
 
-# kernel_step STEP: sets $kernel to the step that builds its kernel, or to -.
+# kernel_step STEP: sets $kernel to the step that builds the kernel for STEP, or to "-" if none
+# does.
 kernel_step() {
 	case ${kind[$1]}:${lab[$1]} in
 	kernel:*) kernel=- ;;
@@ -114,8 +118,8 @@ log_of() { echo "$out/${1//[:\/]/.}.log"; }
 record_of() { echo "$records/${1//[:\/]/.}"; }
 indent() { cut -c1-200 | sed 's/^/      /'; }
 
-# key_of PART: the hash of its inputs, if its result may be recorded. The quick tier has no records,
-# so .ci/run never reuses a result.
+# key_of PART: prints the cache key for PART's result, which is a hash of its inputs. Prints nothing
+# if the result must not be cached. The quick tier caches nothing, so .ci/run never reuses a result.
 key_of() {
 	local step=${1%%:*}
 	[[ -n $listing && ${kind[$step]} == @(shared|light|alone) ]] || return 0
@@ -125,14 +129,14 @@ key_of() {
 
 look_at_tree() { listing=''; [ "$TIER" = quick ] || listing=$(tree_listing); }
 
-# count PART PASSED FAILED SKIPPED TIME
+# count PART PASSED FAILED SKIPPED TIME: prints PART's result, and adds it to the totals.
 count() {
 	passed=$((passed + $2)) failed=$((failed + $3)) skipped=$((skipped + $4))
 	printf '== %-24s %s passed, %s failed, %s skipped, %s\n' "$@"
 	[ "$2" = 0 ] || ! boots_guest "${1%%:*}" || module_ran=1
 }
 
-# recorded PART: counts its record, if there is a valid one.
+# recorded PART: adds PART's cached result to the totals. Fails if PART has to run instead.
 recorded() {
 	local record p s seconds
 	[ -n "${key[$1]}" ] || return
@@ -143,13 +147,13 @@ recorded() {
 	count "$1" "$p" 0 "$s" "$seconds s in an earlier call"
 }
 
-# record PART PASSED FAILED SKIPPED SECONDS
+# record PART PASSED FAILED SKIPPED SECONDS: caches PART's result, or keeps its log if it failed.
 record() {
 	local dir log
 	[ -n "${key[$1]}" ] || return 0
 	dir=$(record_of "$1") log=$(log_of "$1")
 	look_at_tree
-	# An input may have changed while the part ran.
+	# Do not cache the result if an input changed while the part was running.
 	[ "$(key_of "$1")" = "${key[$1]}" ] || return 0
 	mkdir -p "$dir"
 	if [ "$3" != 0 ]; then
@@ -159,7 +163,7 @@ record() {
 	fi
 }
 
-# report PART STATUS
+# report PART STATUS: evaluates the log and the exit status of a part that has ended.
 report() {
 	local name=$1 log problem p f s seconds=$((SECONDS - ${began[$1]}))
 	log=$(log_of "$1")
@@ -201,7 +205,7 @@ start() {
 		return
 	fi
 	[ "$step" = "$1" ] || part=("${1#*:}")
-	# A process group of its own lets an interrupt end the part's virtual machines, too.
+	# Give the part its own process group, so that an interrupt can kill its VMs, too.
 	set -m
 	tests/steps.sh "${step//-/_}" "${part[@]}" >"$(log_of "$1")" 2>&1 </dev/null &
 	set +m
@@ -209,7 +213,8 @@ start() {
 }
 trap 'kill -- "${pid[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
 
-# The limits are only for hangs. They allow for an empty cache on a busy machine.
+# The time limits only serve to catch hangs. They are long enough for a busy machine that has to
+# build everything from scratch.
 is_overdue() {
 	local seconds=1800
 	[[ ${kind[${1%%:*}]} == @(shared|light) && ${#only[@]} = 0 ]] || seconds=7200
@@ -226,7 +231,8 @@ end_overdue() {
 	report "$1" 1
 }
 
-# Reports the parts that have ended. Every 30 s, shows the program and the last line of the others.
+# Reports the parts that have ended. Every 30 s, also shows the current program and the last log
+# line of each part that is still running.
 next_progress=30
 poll() {
 	local name
@@ -256,7 +262,8 @@ has_free_cpu() {
 	[ $halves -lt $((2 * lanes)) ]
 }
 
-# Starts the first part of the queue that waits for no kernel. Fails if there is none, or no free CPU.
+# Starts the first queued part that is not waiting for a kernel build. Fails if there is no such
+# part, or if all CPUs are busy.
 start_next() {
 	local i part kernel
 	has_free_cpu || return
@@ -304,7 +311,7 @@ finish() {
 
 read_steps
 listing=''
-# Listing the parts needs git and Python, which this step installs.
+# Run the step "deps" first. It installs git and Python, which are needed to list the parts.
 if [ "${steps[0]}" = deps ]; then
 	run_alone deps
 	end_if_failed
@@ -313,7 +320,7 @@ fi
 look_at_tree
 environment=$(surroundings)
 for step in "${steps[@]}"; do enqueue "$step"; done
-# Without the step programs, two parts could build the same file at once.
+# Run the step "programs" first. Otherwise, two parallel parts could build the same file at once.
 [[ ${#queue[@]} -lt 2 || " ${queue[*]} " == *" programs "* ]] || queue=(programs "${queue[@]}")
 while [ ${#queue[@]} != 0 ]; do start_next || poll; done
 wait_for_all

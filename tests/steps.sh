@@ -28,13 +28,13 @@ deps() {
 	fi
 }
 
-# The first results need only this one program.
+# This step builds only the simulator, so that the first test results appear quickly.
 simulator() {
 	make -s build/raft-sim
 	suite scenario_tap ${#SCENARIOS[@]} simulator build/raft-sim run "${SCENARIOS[@]}"
 }
 
-# Builds all programs for which this machine has the libraries. The later steps name what is missing.
+# Builds every program whose libraries are installed. Later steps report any missing libraries.
 programs() {
 	local targets=(library libc-unit-tests build/{raft-sim,raft-sim-asan,standin.so,module-ticker})
 	! have libsodium-dev || targets+=(unit-tests)
@@ -49,7 +49,8 @@ programs() {
 	elif [ -e build/no-asan ]; then
 		rm -rf build/{no-asan,obj/asan}
 	fi
-	# Only a file that is compiled can warn. With ccache, compiling all of them again is quick.
+	# Force a rebuild, because make would skip up-to-date files and so hide their warnings. With
+	# ccache, the rebuild is quick.
 	[[ -n ${CHECK_HOST:-} ]] || ! have ccache || targets+=(-B)
 	echo "compiling tools and tests: two minutes with an empty cache"
 	tap_check "tools and tests compile${HOSTFLAGS_EXTRA:+, no warning}" make -s "${targets[@]}"
@@ -103,7 +104,7 @@ floors() {
 	suite tap_at_least 4 tests/floors.py tools/sim build/obj/plain
 }
 
-# Other architectures differ in the page size and in the sign of char.
+# Cross-compiles the module, because other architectures differ in page size and char signedness.
 build_across() {
 	local kernel
 	$lab/deps.sh cross
@@ -166,7 +167,7 @@ harness() {
 	done
 }
 
-# raft-etcd compared with etcd.
+# etcd PART: runs the host tests of raft-etcd, some of which compare it with the real etcd.
 etcd() {
 	needs "$1" "${ETCD_LIBRARIES[@]}" python3{,-grpcio,-protobuf} etcd-client openssl curl || return 0
 	make -s build/raft-etcd-solo
@@ -209,7 +210,7 @@ etcd_nodes() {
 	esac
 }
 
-# Below the long tier, the inputs are the same in each run.
+# Runs the libFuzzer targets. Except in the long tier, a fixed seed gives each run the same inputs.
 formats() {
 	local name fuzzer runs until
 	needs libFuzzer clang libclang-rt-dev "${ETCD_LIBRARIES[@]}" || return 0
@@ -232,7 +233,7 @@ formats() {
 # scenario_tap MIN WHERE RUNNER...: at least MIN scenarios pass, and none fails.
 scenario_tap() { "${@:3}" 2>&1 | tests/scenario-tap.sh "$1" "$2"; }
 
-# is_refused FILE: with the message that its first line gives.
+# is_refused FILE: the simulator must reject this scenario with the error given in its first line.
 is_refused() {
 	local message
 	message=$(sed -n '1s/^# Refused: //p' "$1")
@@ -243,7 +244,7 @@ scenarios() {
 	local file window files=("${SCENARIOS[@]}" Documentation/*.scn)
 	make -s build/raft-sim-asan
 	suite scenario_tap ${#files[@]} "simulator, sanitized" build/raft-sim-asan run "${files[@]}"
-	# With few entries in memory, the others are read back from the disk.
+	# Repeat with few log entries in memory, so that the nodes must read entries back from disk.
 	for window in $(by_tier '' '0 3'); do
 		suite scenario_tap ${#files[@]} "simulator, $window entries in memory" \
 			build/raft-sim-asan run --window $window "${files[@]}"
@@ -260,7 +261,7 @@ network() {
 	! needs goals python3 || tap_include goals tests/network.py build/raft-sim "${networks[@]}"
 }
 
-# random_runs SIMULATOR...
+# random_runs SIMULATOR...: simulates random clusters, first for seeds.txt, then for a seed range.
 random_runs() {
 	local mode seed reason seeds
 	while read -r mode seed reason; do
@@ -292,7 +293,8 @@ mutants_simulator() {
 	local name
 	make -s build/raft-sim-mutants
 	suite hunt_in_simulator
-	# The quick tier has all scenarios and unit tests, but fewer seeds.
+	# The quick tier must also catch each mutant (deliberate bug). It runs all scenarios and
+	# unit tests but fewer random seeds, so recheck only the mutants that a seed has caught.
 	for name in $(awk '$5 $6 $7 == "foundbyseed" { print $4 }' build/mutants/found); do
 		TIER=quick tap_check "the quick tier's seeds, with tests/scenarios/seeds.txt, find $name" \
 			fails tests/steps.sh random_runs build/raft-sim-mutants --mutant "$name"
@@ -311,21 +313,23 @@ mutants_simulator() {
 kunit() { tests/kunit.sh; }
 kunit_debug() { tests/kunit.sh um-debug; }
 
-# on_module NAME OPTION...: the scenarios under User-mode Linux. The lab skips some, and says why.
-# One more skip is a failure, or a fault of the lab could hide any number of scenarios.
+# on_module NAME OPTION...: runs the simulator's scenarios on the module, under User-mode Linux. The
+# runner (tools/lab/lab) skips some scenarios, and prints why. More than LAB_SKIPS skips are a
+# failure, because a bug in the runner could otherwise hide any number of scenarios.
 LAB_SKIPS=88
 on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "${@:2}" "${SCENARIOS[@]}"; }
 
 module_um() {
 	local some
 	if [ "$TIER" = quick ]; then
-		# The simulator has run all of them. The lab skips about a sixth.
+		# Run every fifth scenario, since the simulator has already run them all. About a
+		# sixth of the scenarios are skipped on the module.
 		mapfile -t some < <(printf '%s\n' "${SCENARIOS[@]}" | sed -n '1~5p')
 		suite scenario_tap $((${#some[@]} * 2 / 3)) module $lab/lab run "${some[@]}"
 	else
 		suite on_module module
 	fi
-	# Once more with links that nftables cuts instead of the module's fault hook.
+	# Repeat the partition scenarios, but cut the links with nftables instead of a fault hook.
 	suite scenario_tap 1 "module, nftables" $lab/lab run -n tests/scenarios/election/{partition,pitfall34}-*.scn
 }
 module_keyed() { on_module "module, with a key" -k -t 3000; }
@@ -333,7 +337,8 @@ module_windowed() { on_module "module, one byte of memory" -w 1 -t 3000; }
 
 module_net() { $suites/network.sh; }
 
-# cases_on KERNEL sim|real|vm [FILE or FOLDER]: this tier's cases for that kind of machine.
+# cases_on KERNEL sim|real|vm [FILE or FOLDER]: runs this tier's test cases for one kind of guest:
+# User-mode Linux on simulated time, User-mode Linux on real time, or QEMU.
 cases_on() {
 	local names
 	names=$(tests/module/plan.py "$TIER" "${@:2}")
@@ -341,8 +346,9 @@ cases_on() {
 	tests/module/host.sh "$1" ${names:?}
 }
 
-# without_hooks sim|real PART LIST: a case that asks for a fault hook goes into the file LIST, and is
-# no skip. If all cases of the part do, that is its one result.
+# without_hooks sim|real PART LIST: runs PART's cases on the module without fault injection hooks. A
+# case that needs a hook is appended to the file LIST instead of being reported as skipped. If all
+# cases need a hook, a placeholder result is printed, because empty TAP output counts as a failure.
 without_hooks() {
 	local line left=0
 	TEST_FAULTS='' cases_on um "$1" "$2" | while IFS= read -r line; do
@@ -355,8 +361,8 @@ without_hooks() {
 	done
 }
 
-# The full tier tests the production module. Only the cases that need a fault hook or catch a mutant
-# then run on the build with hooks. The other tiers use that build alone.
+# The full tier tests the production build of the module. It uses the build with fault injection
+# hooks only for cases that need a hook or catch a mutant. The other tiers always use that build.
 cases_in_um() {
 	local list names
 	[ "$TIER" = full ] || { TEST_FAULTS=1 cases_on um "$@"; return; }
@@ -372,13 +378,14 @@ cases_in_um() {
 cases_sim() { cases_in_um sim "$@"; }
 cases_real() { MEMORY_SECONDS=1 cases_in_um real "$@"; }
 cases_vm() { TEST_LONG=$(by_tier '' '' 1) cases_on stock vm "$@"; }
-# Beside another part, nodes under KASAN would hold elections with the usual timeout.
+# Use a long election timeout. KASAN and parallel tests slow the nodes enough to cause elections.
 sanitizers() { RAFT_ET=1800ms STRESS_SECONDS=60 TEST_FAULTS=1 tests/module/host.sh um-debug "${SANITIZED_CASES[@]}"; }
 module_debug() { TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug; }
 memory() { MEMORY_SECONDS=300 TEST_LIMIT=1200 tests/module/host.sh um-debug t_memory_{direct,atomic,pages}; }
 races() { STRESS_SECONDS=300 $suites/races.sh t_stress t_replicate t_failover t_learner t_set t_snap_take; }
 
-# The crypto and device APIs differ between kernels. t_cipher also elects a leader and commits.
+# Tests newer kernels, whose crypto and device APIs differ. t_cipher also covers elections and
+# commits.
 newest() {
 	tap_include 6.12 tests/module/host.sh stock-6.12 t_cipher t_device
 	has_headers "the newest kernel" newest || return 0

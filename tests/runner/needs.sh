@@ -13,7 +13,8 @@
 has_header() { ${CC:-cc} -E -include "$1" -xc /dev/null; }
 has_module() { /usr/bin/python3 -c "import importlib.util as u; assert u.find_spec('$1')"; }
 
-# can_run SOURCE COMPILER...: it compiles, links and runs. Only libFuzzer reads the argument.
+# can_run SOURCE COMPILER...: succeeds if the C code SOURCE compiles, links and runs. The argument
+# -runs=0 makes a libFuzzer program exit at once. Other programs ignore it.
 can_run() {
 	local program status=0
 	program=$(mktemp)
@@ -22,7 +23,8 @@ can_run() {
 	return $status
 }
 
-# On Debian, the lab unpacks some packages into its cache. make check-host downloads nothing.
+# Succeeds if the tests may download a missing package and unpack it into their cache. That works
+# only on Debian, and make check-host never downloads anything.
 can_unpack() { [ -z "${CHECK_HOST:-}" ] && is_debian; }
 
 # shellcheck disable=SC2086
@@ -61,7 +63,8 @@ needs() {
 	[ -z "$absent" ] || { tap_missing "$1" "packages:$absent"; return 1; }
 }
 
-# needs_cgroups TEST: like needs, for the privilege to mount and change control groups.
+# needs_cgroups TEST: succeeds if we may mount and change cgroups. Otherwise reports TEST as
+# skipped.
 needs_cgroups() {
 	unshare --mount sh -c 'mount -t tmpfs none /sys/fs/cgroup && mount -t cgroup2 none /sys/fs/cgroup &&
 		test -w /sys/fs/cgroup' 2>/dev/null || { tap_missing "$1" "root with CAP_SYS_ADMIN"; return 1; }

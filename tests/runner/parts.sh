@@ -1,18 +1,20 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# parts.sh - divides the long steps into parts, so that an interruption loses little and each CPU
-# has work. Below the long tier, a part should take under ten minutes. Source it, with TIER set.
+# parts.sh - divides long test steps into parts that run as separate jobs. This keeps all CPUs busy,
+# and an interrupted run loses less work. Except in the long tier, a part should take under ten
+# minutes. Set TIER, and source this file.
 
 # shellcheck source=tests/released/versions.sh
 . tests/released/versions.sh
 
-# The cases that the step sanitizers runs: those that stop, unload or kill at the same time.
+# The step "sanitizers" runs these cases, in which stops, unloads or kills race with other work.
 SANITIZED_CASES=(t_stress t_netns_gone t_rmmod_load t_down_wakes t_sigkill t_failover t_snap_take t_device_race)
 
-# by_tier QUICK FULL [LONG]: the value for this tier.
+# by_tier QUICK FULL [LONG]: prints the argument for the current test tier. LONG defaults to FULL.
 by_tier() { case $TIER in quick) echo "$1" ;; full) echo "$2" ;; long) echo "${3-$2}" ;; esac; }
 
-# parts_of STEP: the argument of each call of the step's function. Nothing, if it is called once.
+# parts_of STEP: prints the names of STEP's parts, or nothing if STEP is not divided. The step's
+# function in steps.sh is called once per part, with the part's name as its argument.
 parts_of() {
 	case $TIER:$1 in
 	*:tools) echo library commands raftctl keys watch lead documents install licences resize ;;
@@ -35,13 +37,14 @@ parts_of() {
 	esac
 }
 
-# mutants_of LIST: the name and the test of each mutant in that list of tests/mutants/tools.
+# mutants_of LIST: prints each mutant (deliberate bug) in tests/mutants/tools/LIST.txt, followed by
+# the test that must catch it.
 mutants_of() { sed -nE 's/^(\S+) \(tools ([^)]+)\).*/\1 \2/p' "tests/mutants/tools/$1.txt"; }
 
-# Reads names of cases, and prints their files.
+# Reads names of test cases from stdin, and prints the files that contain them.
 files_of_cases() { grep -lwF -f /dev/stdin tests/module/cases/*/*.sh; }
 
-# case_files_of STEP [PART]: the files of tests/module/cases that it runs or compares.
+# case_files_of STEP [PART]: prints the files in tests/module/cases on which this part depends.
 case_files_of() {
 	case $1 in
 	cases-*) echo "tests/module/cases/$2.sh" ;;

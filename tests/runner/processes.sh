@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# processes.sh - names and ends the processes of a part, without procps. Source it.
+# processes.sh - lists and kills the processes of a running test, without procps. Source this file.
 
-# family PID: that process and its descendants, each before its children.
+# family PID: prints PID and the pids of all its descendants, parents before their children.
 family() {
 	cat /proc/[0-9]*/stat 2>/dev/null | awk -v root="$1" '
 		function list(pid,    n, i, each) {
@@ -14,7 +14,8 @@ family() {
 		END { list(root) }'
 }
 
-# command_lines PID: those of its family, without interpreters and repetitions.
+# command_lines PID: prints the command lines of PID and its descendants. Interpreter names (such as
+# bash) and duplicate lines are left out.
 command_lines() {
 	local pid words
 	for pid in $(family "$1"); do
@@ -25,14 +26,14 @@ command_lines() {
 	done | cut -c1-160 | awk '!seen[$0]++'
 }
 
-# running_program PID: the innermost test program in its family.
+# running_program PID: prints the command line of the innermost test program that runs under PID.
 running_program() {
 	command_lines "$1" | awk 'NR == 1 || /^(-B )?(tests\/|build\/(unit|fuzz|raft-sim)|[^ ]*_test\.py)/ && !/-tap\.sh/ { last = $0 }
 		END { print last }'
 }
 
-# end_family PID: PID leads a process group, but its emulators have their own. SIGTERM comes first,
-# so that the scripts can remove their files.
+# end_family PID: kills PID's process group and all its descendants, because emulators run in other
+# process groups. SIGTERM is sent before SIGKILL, so that scripts can remove their files.
 end_family() {
 	local pids
 	mapfile -t pids < <(family "$1")

@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# records.sh - the inputs of a part. Its recorded result is valid while their hash stays the same.
-# Source it after parts.sh.
+# records.sh - determines the input files of each part of a test step. check.sh reuses a part's
+# cached result until the hash of these inputs changes. Source this file after parts.sh.
 #
-# Every file of the tree is an input of every part, unless it is in one of these areas. An area
-# counts only for the steps that name it in steps.txt. No area has a source file of the product.
+# By default, every file in the tree is an input of every part. The areas below are exceptions:
+# their files are inputs only of steps that list the area in steps.txt. No area contains product
+# code.
 declare -A AREAS=(
 	[cases]='tests/module/cases/.*'
 	[docs]='Documentation/.*\.(rst|svg|scn|json)|Documentation/ABI/.*|[A-Z]+\.md|.*/README|tools/.*\.[1-8]'
@@ -19,29 +20,34 @@ declare -A AREAS=(
 	[tools]='tests/tools/(?!lib\.sh).*\.(sh|py|js|yml)'
 	[unit]='tests/unit/\w+_test\.c|tests/(fuzz|uapi)/(?!build\.mk).*'
 )
-# A file of cases has all other areas among its inputs if it has such text outside comments.
+# A test case file that matches this pattern may read documentation or other tests. To be safe, all
+# areas except the other case files then count as its inputs. The pattern ignores comment lines.
 MENTIONS_AN_AREA='^\s*[^#\s].*(Documentation|README|\.rst\b|raft[\w.-]*\.[1-8]\b|tests/(?!module/)|suites/|\.py\b)'
 
-# A line with the mode, and one with the hash, of each file. Nothing outside a git clone.
+# Prints two lines for each file in the work tree: one with its mode, and one with its hash. Prints
+# nothing outside a git clone.
 tree_listing() {
 	local files
 	mapfile -d '' files < <(git ls-files -zco --exclude-standard | sort -z)
 	[ ${#files[@]} = 0 ] || { stat -c '%a  %n' "${files[@]}"; sha1sum "${files[@]}"; }
 } 2>/dev/null
 
-# The inputs outside the tree: the compiler, the lab's kernel, and variables that change a test.
+# Prints the test inputs that are not files in the tree: the versions of the compiler and the guest
+# kernel's source, and the environment variables that affect tests.
 surroundings() {
 	${CC:-cc} --version
 	dpkg-query -W linux-source-6.12
 	env | grep -E '^(RAFT_|TEST_|STRESS_|\w*(SEEDS?|SECONDS)=|(C|CPP|LD)FLAGS=|(WORKLOAD|SETUP|FAVOUR|TROUBLES|PYTHON)=)' | sort
 } 2>/dev/null
 
-# inputs_of READS STEP [PART] <LISTING: the lines of that part's inputs.
+# inputs_of READS STEP [PART] <LISTING: filters the output of tree_listing down to the input files
+# of this part. READS is the step's list of areas from steps.txt.
 inputs_of() {
 	local reads=$1 area own unread=''
 	[ "$reads" != all ] || { cat; return; }
 	mapfile -t own < <(case_files_of "${@:2}")
-	# The lists of old-tests depend on the text of today's cases, but it runs none of them.
+	# The step "old-tests" only compares the current cases with released ones. It does not run
+	# the current cases, so the files that they read are not its inputs.
 	if [ "$2" != old-tests ] && grep -qsP "$MENTIONS_AN_AREA" "${own[@]}" </dev/null; then
 		unread="|${AREAS[cases]}"
 	else
