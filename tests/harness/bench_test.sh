@@ -16,8 +16,9 @@ counts() {
 	printf "$format" 'single, disk, key' "$2" 'single, disk, peer' 8000 'batch, memory' "$3" 'batch, memory, key' "$4" \
 		'single, memory' "$2" 'single, memory, key' "$2"
 }
-# judged TOOLCHAIN TODAY RELEASED [OPTION]: runs count_report.py on three instruction counts for
-# each module. The sed script $EDIT corrupts the input.
+# judged TOOLCHAIN TODAY RELEASED [OPTION]: runs count_report.py on mock results. TODAY holds three
+# instruction counts for the current module, and RELEASED three for a released module. A test can
+# corrupt the results with a sed script in $EDIT.
 # shellcheck disable=SC2086
 judged() {
 	{ counts today $2; [ -z "$3" ] || counts v1 $3; } | sed "${EDIT:-}" >"$tmp/runs"
@@ -44,8 +45,9 @@ EDIT=4d rejects "count: a load is missing" 'not counted' judged gcc-12 "$today" 
 EDIT=d rejects "count: nothing was counted" 'not counted' judged gcc-12 "$today" "$released"
 EDIT='3s/"failed":0/"failed":1/' rejects "count: a proposal fails" 'proposals failed' judged gcc-12 "$today" "$released"
 
-# timed MEAN_US [OPTION...]: runs latency_report.py on one writer in the network profile "cloud".
-# The sed script $EDIT corrupts the input. $REASON marks the goal as a known miss.
+# timed MEAN_US [OPTION...]: runs latency_report.py on a mock result for one writer in the network
+# profile "cloud". A test can corrupt the result with a sed script in $EDIT. If $REASON is set, the
+# latency goal is listed as known to be missed.
 timed() {
 	echo 'cloud ko writers-1' >"$tmp/plan"
 	sed "${EDIT:-}" >"$tmp/runs.jsonl" <<-EOF
@@ -71,7 +73,8 @@ EDIT='s/:499/:501/g' accepts "latency: a rate that needs over 3 GHz" timed 2000
 says 'CPU-bound'
 EDIT='s/:1000000000/:999999999/' accepts "latency: no rate for less than a second" timed 2000
 says '1.00 +2.00$'
-# shared RATE: checks the commit rate with a lossy follower against 1000/s with a dead follower.
+# shared RATE: runs latency_report.py on two mock results: RATE commits per second with a follower
+# that loses packets, and a baseline of 1000 per second with a dead follower.
 shared() {
 	local run='{"network":"cloud","system":"ko","load":"sick-follower-%s","round_trip_us":1,"durable_us":1,"done":9,'
 	run+='"mode":"propose","failed":0,"unknown":0,"elapsed_ns":1000000000,"per_second":%s,"mean_ns":1}\n'
@@ -82,7 +85,8 @@ shared() {
 }
 accepts "latency: a sick follower costs 5 %" shared 950
 rejects "latency: it costs 6 %" 'not ok .*0.94.*at least 0.95' shared 940
-# beside LOAD FIELDS: checks a shared-disk result against a baseline in which a read takes 1 ms.
+# beside LOAD FIELDS: runs latency_report.py on a mock result of the shared-disk benchmark LOAD,
+# with these JSON fields. In the mock baseline, a read takes 1 ms.
 beside() {
 	local run='{"network":"lan","system":"ko","load":"%s","round_trip_us":1,"durable_us":1,"done":9,"failed":0,"unknown":0,%s}\n'
 	tools/bench/latency_plan.py shared-read-programs-1 "$1" >"$tmp/plan"

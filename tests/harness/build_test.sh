@@ -76,7 +76,8 @@ ascending() { while [ $# -gt 1 ]; do dpkg --compare-versions "$1" lt "$2"; shift
 accepts "version.sh: later ones sort later, and above the released ones" \
 	ascending 0.1+20261230.235959 "${versions[@]}"
 
-# Put an archive and a plain copy inside a repository with a newer commit, which they must ignore.
+# Put a git archive and a plain copy of the sources inside a repository that has a newer commit. In
+# both, version.sh must ignore the enclosing repository.
 mkdir "$tmp"/tree/{archive,copy}
 history archive HEAD | tar -x -C "$tmp/tree/archive"
 cp -r "$tmp/tree/tools" "$tmp/tree/copy"

@@ -1,13 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check_test.sh - check.sh with mock steps: failures, hangs, other machines and records. TAP on stdout.
+# check_test.sh - runs check.sh with mock steps, to test how it handles failures, hangs, unsupported
+# machines and cached results. TAP on stdout.
 # shellcheck disable=SC2016
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# Programs in build/ may be stale, so the checklists must use check.sh, which rebuilds them.
+# The checklists in contributing.rst must run tests through check.sh, which rebuilds the programs. A
+# program that is run directly from build/ may be stale.
 checklists() { sed -n '/^Checklists/,$p' Documentation/internals/contributing.rst | paste -sd ' '; }
 runs_no_binary() { checklists | grep -v '``build/' | grep -q tests/check.sh; }
 accepts "the checklists run no program that they do not build" runs_no_binary
@@ -70,7 +72,7 @@ rejects "a step that is killed" 'unit exited with 137' check unit
 steps 'echo "ok - $1"; [ "$1" != kernels ]'
 rejects "the kernel does not build" 'only in part: missing the results of the step kernels' check
 
-# Like an emulator, the hung program has a session of its own.
+# The hung program leaves the step's process group, as an emulator does. It must still be killed.
 stand_in tests/hung.sh 'trap "" TERM; exec 9>build/lock; flock 9; sleep 600; :'
 steps 'echo "ok - $1"; setsid -w tests/hung.sh now; :'
 CHECK_LIMIT=2 rejects "a step that hangs" 'time limit after .* in tests/hung.sh now$' check unit

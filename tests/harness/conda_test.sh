@@ -18,7 +18,7 @@ stand_in bin/micromamba "$creates; exit 1"
 accepts "conda.sh: installs only once" tools/lab/conda.sh tool=1
 for try in first second; do rejects "conda.sh: a $try failure" 'cannot install tool=2' tools/lab/conda.sh tool=2; done
 accepts "ports: a missing package is no failure" "$tmp/tree/tests/ports/run.sh" gcc15 python39
-# The brackets keep the names of these two tests from counting as skips.
+# These patterns become test names. Without the brackets, they would be read as TAP skip directives.
 says 'glibc 2.34 [#] SKIP .*cannot install'
 says 'Python 3.9 [#] SKIP .*cannot install'
 tap_done

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# drill_test.sh - the drill must notice a raftctl that breaks each of the rules. TAP on stdout.
+# drill_test.sh - tests the drill (tests/drill), which runs random operator commands and checks a
+# set of rules. The drill must notice a raftctl that breaks these rules. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
@@ -33,7 +34,8 @@ rejects "drill: a repeated index" 'rule 7: index' \
 accepts "drill: a failure's script runs" tools/lab/um.sh --time-travel "$tmp/failed-3.sh"
 says '^Joined group demo as node 2'
 
-# broken_etcd STEP SCRIPT: runs a drill that favors STEP, with SCRIPT in place of raft-etcd.
+# broken_etcd STEP SCRIPT: runs tests/drill with SCRIPT in place of raft-etcd. The drill's random
+# choice of operations is heavily biased toward STEP.
 broken_etcd() {
 	cp build/raftctl "$tmp"
 	cp build/raft-etcd "$tmp/real"
@@ -47,7 +49,8 @@ rejects "drill: a removed daemon that stays" 'rule 4: .* keeps running' broken_e
 rejects "drill: a watch that loses its history" 'rule 1: .* cancels a watch' \
 	broken_etcd transfer 'exec real "$@" --lowest-revision 9'
 
-# long_run STATEMENT: checks the results of a flawless long run, altered by this Python statement.
+# long_run STATEMENT: builds mock results in which 100 seeds of the drill have passed. The Python
+# STATEMENT may then damage these results. Succeeds if the drill's final summary accepts them.
 long_run() {
 	WORKLOAD='' SETUP='' PYTHONPATH=tests/drill python3 -B - <<-EOF
 		import plugin, run

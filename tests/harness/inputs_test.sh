@@ -17,7 +17,8 @@ while read -r step _ _ _ reads; do
 	for part in ${parts:--}; do inputs_of "$reads" "$step" "$part" <"$tmp/listing" >"$tmp/inputs/$step:${part//\//.}"; done
 done < <(grep '^[a-z]' tests/runner/steps.txt)
 
-# reads REGEX PART...: all files that match are inputs of these parts. A PART may have wildcards.
+# reads REGEX PART...: checks that every file matching REGEX is an input of each PART of a test
+# step. A PART may contain wildcards.
 reads() {
 	local count pattern
 	count=$(grep -cE "^0  ($1)$" "$tmp/listing")
@@ -37,9 +38,10 @@ accepts "the manual" reads 'Documentation/.*\.rst' '*:raftctl.guide' '*:systemd.
 rejects "a file of cases is no input of the models" '' reads tests/module/cases/cluster/basics.sh 'models:*'
 rejects "the manual is no input of the drill" '' reads Documentation/index.rst 'drill:*'
 
-# Columns: an area of the tree, a file outside the area that mentions a path in it, and the steps
-# that read the area through that file. A dash means that no step has to declare the area: the path
-# is only in a message, is in a release's own tree, or is covered by case_files_of.
+# Each line has an area (a set of files, see runner/records.sh), a script outside the area that
+# mentions a path in it, and the test steps that read the area through this script. A dash means
+# that no step has to declare the area. In that case the path appears only in a message, refers to a
+# release's own tree, or is covered by case_files_of.
 cat >"$tmp/readers" <<'END'
 cases tests/module/plan.py -
 cases tests/module/run.sh -

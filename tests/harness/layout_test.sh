@@ -7,7 +7,8 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# compared MEMBERS [NAME...]: compares a structure that has MEMBERS with its released layout.
+# compared MEMBERS [NAME...]: runs layout.py to compare a struct that has MEMBERS with a mock
+# released version of the struct. Each NAME is a member that is allowed to differ.
 compared() {
 	gcc -g -xc -c -o "$tmp/layout.o" - <<<"
 		struct ${OLD:-released_msg} { long term, index; char flags[2]; } old;

@@ -18,7 +18,8 @@ for file in tests/module/{lib,shared}.sh tests/module/cases/*/*.sh; do
 done
 set +e
 
-# A test is called by its name alone, and a function of a case must not replace a shared one.
+# Test names must be unique across files, because tests are selected by name alone. A case file also
+# must not redefine a shared helper function.
 defined() { grep -hoE '^[a-z_0-9]+\(\)' "$@" | sort; }
 twice=$(defined tests/module/cases/*/*.sh | uniq -d | grep ^t_
 	defined tests/module/{lib,shared,service}.sh tools/lab/{cluster,netns}.sh <(defined tests/module/cases/*/*.sh | uniq) | uniq -d)
@@ -35,7 +36,8 @@ rejects "acked_there: one is lost" 'lost: index 9' acked_there w1 "$TMP/acked"
 : >"$TMP/acked"
 rejects "acked_there: nothing was told" 'nothing of w1' acked_there w1 "$TMP/acked"
 
-# kept N: runs last_hundred on a mock log that ends with N commands of the last round.
+# kept N: runs the assertion last_hundred on a mock log that has kept N commands of the final round
+# of proposals.
 kept() {
 	last_round=$1
 	raft_get() { echo 1; }
@@ -157,7 +159,7 @@ rejects "alone: the first one runs on" 'token 7 ran on node 1 for 2 ms' alone
 # --- Which tier runs a case ------------------------------------------------------
 
 planned() { local machine; for machine in sim real vm; do tests/module/plan.py "$1" $machine; done | tr ' ' '\n'; }
-# runs_all TIER PATTERN FILE...: the tier has each case that PATTERN finds in the files.
+# runs_all TIER PATTERN FILE...: checks that TIER runs every case that PATTERN finds in the files.
 runs_all() { grep -hoP "${@:2}" >"$tmp/names" && ! grep -vxFf <(planned "$1") "$tmp/names"; }
 accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/*
 accepts "plan.py: the quick tier has the case of each mutant" runs_all quick '\((module|tools) \Kt_\w+' -r tests/mutants --include='*.txt'

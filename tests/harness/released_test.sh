@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# released_test.sh - a clone without the released versions skips their tests, and an old test
-# is left out only if a newer version has the same one. TAP on stdout.
+# released_test.sh - checks how tests of released versions are selected. A clone that lacks those
+# versions must skip their tests. Otherwise, a release's test may be left out only if a newer
+# version has an identical test. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
@@ -22,7 +23,8 @@ stand_in tests/module/shared.sh $'helper() { inner; }\ninner() { old; }'
 for file in README.md Documentation/why.rst tests/tools/{lib,keys}.sh; do stand_in "$file" old; done
 git init -q && git add . && git -c user.name=x -c user.email=x commit -qm x
 
-# runs TESTS FILE EDIT [NEWER]: after this edit of the work tree, the release runs these tests.
+# runs TESTS FILE EDIT [NEWER]: applies the sed script EDIT to FILE. distinct.py must then select
+# exactly TESTS from the mock release, because they differ from the tests of all newer versions.
 runs() { git checkout -q .; sed -i "$3" "$2"; tests/released/distinct.py HEAD "${@:4}" | xargs | diff - <(echo "$1"); }
 accepts "distinct.py: a comment changes nothing" runs '' $cases '1a # new'
 accepts "distinct.py: a changed case" runs t_helped $cases 's/helper/other/'

@@ -56,7 +56,8 @@ accepts "steps.sh: a scenario is refused with its message" refused '# Refused: n
 rejects "steps.sh: with another one" '' refused '# Refused: no such link'
 rejects "steps.sh: a scenario that does not say with which" '' refused 'nodes 1 2 3'
 
-# on_module SKIPS: runs that step with a mock lab that skips SKIPS of LAB_SKIPS + 300 scenarios.
+# on_module SKIPS: runs on_module of steps.sh with a mock runner that skips SKIPS scenarios. There
+# are LAB_SKIPS + 300 scenarios, and steps.sh allows LAB_SKIPS skips.
 may=$(sed -n 's/^LAB_SKIPS=//p' tests/steps.sh)
 copy tests/scenario-tap.sh
 seq -f "$tmp/tree/tests/scenarios/some/%g.scn" $((300 + may)) | xargs touch
@@ -65,7 +66,8 @@ on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module; }
 accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
 rejects "steps.sh: it skips one more" 'only 299 scenarios passed' on_module $((may + 1))
 
-# Of three cases, t_b asks for a fault hook, and t_c catches a mutant.
+# Mock three test cases. Two of them need the module build with fault hooks: t_b because it uses a
+# hook, and t_c because it catches a mutant.
 stand_in tests/module/plan.py '[ "$1" = hooks ] && echo t_c || echo t_a t_b t_c'
 stand_in tests/module/host.sh 'for t in "${@:2}"; do
 [ "$t$TEST_FAULTS" = t_b ] && echo "ok - $t: # SKIP a module without fault hooks" || echo "ok - $t"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# system_test.sh - on a system other than Debian 12 or 13, the demo and the shell refuse, and the tests
-# install nothing. TAP on stdout.
+# system_test.sh - on a system other than Debian 12 or 13, "make demo" and "make shell" must refuse
+# to run, and the tests must install nothing. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
