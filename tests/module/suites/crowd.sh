@@ -9,7 +9,8 @@ set -eu
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 
-# cost THREADS COMMITS: print the instructions per commit. In this VM, each takes one nanosecond.
+# cost THREADS COMMITS: print the instructions that the leader's thread executes per commit. This
+# VM's clock advances one nanosecond per instruction, so the thread's CPU time gives the count.
 cost() {
 	local before after
 	read -r before _ <"/proc/$thread/schedstat"

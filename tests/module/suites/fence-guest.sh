@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # fence-guest.sh STORY - runs one scenario in the guest of fence.sh. Node 1 is in the initial
-# network namespace, and runs its service with a fence. A scenario that must end in a panic creates
+# network namespace, and runs a service with raftctl lead --fence. The fence is a timer that panics
+# the kernel if the service outlives the leader's lease. A scenario that expects this panic creates
 # the file "doomed".
 # machine: um-sim --faults -t 600
 set -eu
@@ -37,7 +38,7 @@ fenced() {
 	is "$(fence)" "$token" "the fence in sysfs"
 }
 
-# three: start three nodes, with keepers on nodes 1 and 2, and the service on node 1.
+# three: start three nodes, run raftctl lead on nodes 1 and 2, and move its service to node 1.
 three() {
 	cluster g 3 "Keys=$TMP/key"
 	keep
@@ -84,7 +85,8 @@ story_spared() {
 	kill -STOP "$keeper"
 	link down
 	moved
-	# A keeper that finds its link down would pause, and hand the service back.
+	# Restore the link before raftctl lead resumes. If it found the link down, it would pause
+	# and hand the service back to node 2.
 	link up
 	sleep 2
 	kill -CONT "$keeper"
@@ -98,7 +100,7 @@ story_spared() {
 	kill -KILL "$(guard_of "$keeper")" "$keeper"
 	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence without keeper and guard"
 	ctl 1 lead g --cleanup --address $ADDRESS --address 10.77.0.101/24%gone0
-	# Node 2 may already have taken over.
+	# Check only for a service on node 1, because node 2 may already have started its own.
 	is "$(now_runs | grep ' 1$')$(ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
 	ctl 1 down g
 	starts
@@ -124,13 +126,14 @@ story_again() {
 	doom
 	ctl 1 transfer g 3
 	until_true ctl 1 transfer g 1
-	# Otherwise the keeper on node 2 would request leadership.
+	# Kill raftctl lead on node 2, which would otherwise request the leadership.
 	ip netns pids n2 | xargs kill -KILL
 	sleep 20
 }
 
-# Other nodes wait only as long as the claim announced, so the fence must fire by then, even if the
-# lease has been lengthened since.
+# Before its service starts, node 1 announces in the log how long a successor must wait. This test
+# then lengthens the lease. The successor still waits only for the announced time, so the fence must
+# panic node 1 within that time.
 story_longer() {
 	local i
 	three

@@ -13,7 +13,7 @@ export RAFT_KO
 lives() { [ "$rc" = 0 ]; }
 panics() { [ -e "$out/doomed" ] && grep -q 'Kernel panic.*raft: g: fenced: node 1' "$out/log"; }
 
-# story NAME lives|panics TEXT
+# story NAME lives|panics TEXT: run scenario NAME, and check that the guest survives or panics.
 story() {
 	local out=build/fence/$1 rc=0
 	TICKS=$out/ticks
@@ -26,7 +26,7 @@ story() {
 	else
 		tap_fail "fence: $3"
 		{ echo "the machine ended with $rc"; two; tail -n 25 "$out/log"; } | sed 's/^/# /'
-		# One failure is enough to find a mutant.
+		# When testing a deliberate bug (a mutant), stop at the first failure.
 		[ -z "${RAFT_MUTANT:-}" ] || tap_done
 	fi
 }

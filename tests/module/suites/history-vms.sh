@@ -108,8 +108,9 @@ clients_end() {
 	done
 }
 
-# judge NAME CODE [LEAST]: judge.sh must exit with CODE. A write that has only its "#?" line was in
-# flight when its machine lost power, so its outcome is unknown.
+# judge NAME CODE [LEAST]: check the history with judge.sh, which must exit with CODE. Clients log a
+# "#?" line before each write. If no result follows, the machine lost power during the write, and
+# the outcome counts as unknown.
 judge() {
 	local rc=0 twice
 	twice=$(sort -u "$tmp/leaders" | cut -d' ' -f1 | uniq -d)
@@ -153,7 +154,8 @@ slow_off() { ask "$1" "tc qdisc del dev eth0 root"; }
 down_on() { ask "$1" "raft_down demo $1"; }
 down_off() { ask "$1" "raft_up demo $1"; }
 
-# order NODE ARGS...: run raftctl on the leader, or on NODE if it knows none. Ignores failures.
+# order NODE ARGS...: run raftctl on the leader, or on NODE if NODE knows no leader. Ignore
+# failures.
 order() {
 	local node=$1
 	shift
@@ -271,7 +273,8 @@ t_freeze_pulled() {
 	tap_pass "a leader's machine is frozen and wakes up without its link: no stale read, by lease neither"
 }
 
-# The documented limitation of leases. This tests the suite and the clocks, not the module.
+# Lease reads must be stale after a VM's clocks have stopped, as the manual warns. This verifies
+# that the suite detects stale reads and that the clocks really stop. It does not test the module.
 t_stop_lease() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 100)
 	still stop pulled

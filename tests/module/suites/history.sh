@@ -10,8 +10,8 @@
 #   TROUBLES         inject only these kinds of faults, such as "cut pause"
 #
 # SEED determines the order and duration of the faults, but not the state that they hit, such as
-# which node leads. The faults are logged as comments in the history. um-sim suits only t_address*,
-# because the other clients are never idle.
+# which node leads. The faults are logged as comments in the history. Use the kernel um-sim only for
+# t_address*: its simulated time needs idle periods, and the other tests' clients are never idle.
 # machine: um --faults -m 2048 -t 20000 --ext4 2G -o build/histories -e HISTORY_SECONDS -e SEED -e TROUBLES
 set -u
 export HISTORY_SECONDS=${HISTORY_SECONDS:-60} SEED=${SEED:-$((RANDOM % 32768))}
@@ -40,7 +40,7 @@ only=("$@")
 HISTORY=''	# path of the history file
 CLIENTS=''	# PID of the client process
 
-# Log an action of the nemesis, with a timestamp on the history's clock.
+# Log a fault injection event, with a timestamp from the same clock as the clients' history.
 note() {
 	local up
 	read -r up _ </proc/uptime
@@ -76,7 +76,8 @@ judge() {
 	is $rc "$1" "verdict of judge.sh"
 }
 
-# ops NODE REGEX: count NODE's operations in the history. REGEX starts at the RETURN field.
+# ops NODE REGEX: count the operations of NODE's clients in the history. REGEX is matched from the
+# third field of a line, which is the time at which the operation returned.
 ops() { grep -cE "^$1[0-9]{2} [0-9]+ $2" "$HISTORY" || :; }
 
 # more_ops N NODE REGEX: wait for N more matching operations.
@@ -118,7 +119,8 @@ leading() {
 	done
 }
 
-# Write a blank node's configuration. It also serves for restarts: the log then has the members.
+# Write a configuration without members, for a node that waits to be added to the group. The file
+# also works for later restarts, because the node then finds the members in its log.
 blank() {
 	mkdir -p "$RAFT_DIR/n$1"
 	cat >"$RAFT_DIR/n$1/g.conf" <<-CONF
@@ -147,7 +149,8 @@ inject() {
 }
 inject_word() { echo "$*" >"$peeked/fault"; }
 
-# tried NAME CMD...: run CMD, and record the outcome for worked(). Faults may make it fail at times.
+# tried NAME CMD...: run CMD, and record whether it succeeded. Injected faults may make CMD fail
+# occasionally, so worked() only checks that it did not always fail.
 tried() {
 	if "${@:2}"; then echo "$1" >>"$TMP/worked"; else
 		echo "$1" >>"$TMP/failed"
@@ -162,7 +165,8 @@ worked() {
 	is "$never" "" "troubles that never came about"
 }
 
-# order WORD...: run raftctl on the leader, or else on node 1. The timeout covers lost requests.
+# order WORD...: run raftctl on the leader, or on node 1 if there is no leader. Kill raftctl after
+# $order_limit seconds, in case its request was lost.
 order_limit=4
 order() { tried order order_now "$@"; }
 order_now() {
@@ -274,7 +278,8 @@ HOLD_MS=2500		# a fault lasts 200 ms plus a random time below this
 # kinds_are KIND...: select the kinds of faults, unless TROUBLES overrides them.
 kinds_are() { read -ra kinds -d '' <<<"${WANTED:-$*}" || :; }
 
-# draw_trouble: set $drawn to the next kind of fault. The list is used up before it is repeated.
+# draw_trouble: set $drawn to a random kind of fault. Kinds are drawn without replacement, and the
+# deck is refilled when it is empty.
 DECK=()
 draw_trouble() {
 	local i
@@ -285,7 +290,8 @@ draw_trouble() {
 	DECK=("${DECK[@]}")
 }
 
-# draw N: set $drawn to a random number below N. A subshell would not advance RANDOM.
+# draw N: set $drawn to a random number below N. The number is not printed, because a command
+# substitution would not advance this shell's RANDOM.
 draw() { drawn=$((RANDOM * 32768 + RANDOM)); drawn=$((drawn % $1)); }
 nap() { sleep "$(($1 / 1000)).$(printf %03d $(($1 % 1000)))"; }
 
@@ -347,14 +353,15 @@ heal() {
 	done
 }
 
-# start N BLANK: start nodes 1 to N with their logs on disk; the last BLANK nodes start blank.
-# Without CheckQuorum there are no leases, and a partitioned leader does not step down.
+# start N BLANK: start nodes 1 to N with their logs on disk. The last BLANK nodes are not members
+# yet. With CHECK_QUORUM=off, there are no leases, and a partitioned leader does not step down.
 CHECK_QUORUM=on
 start() {
 	local i blank=$2
 	n=$1 nodes_all=$(seq -s ' ' "$1")
 	modprobe sch_netem 2>/dev/null || :
-	# Use no disk on simulated time, which would jump to the next timer while the host writes.
+	# Skip the disk if time is simulated. While the guest waits for the host to write, its clock
+	# would jump ahead to the next timer.
 	grep -q time-travel /proc/cmdline || mount -t ext4 "$(ls /dev/vda /dev/ubda 2>/dev/null)" "$RAFT_DIR"
 	rm -rf "${RAFT_DIR:?}"/*
 	raft_conf g $((n - blank)) -s $LOG_SIZE "CheckQuorum=$CHECK_QUORUM"
@@ -376,8 +383,8 @@ storm() {
 	heal
 }
 
-# history_of N MODEL [OPTION...]: record and check a history of N nodes under faults. One node
-# starts blank.
+# history_of N MODEL [OPTION...]: record and check a history of N nodes under faults. One of the
+# nodes is not a member at first.
 history_of() {
 	kinds_are "$ALL"
 	start "$1" 1
@@ -518,11 +525,14 @@ tell
 # --- A service of raftctl lead -----------------------------------------------
 
 TICKS=$TMP/ticks
-# Keeper faults: SIGSTOP a node's keeper (frozen) or guard (unguarded) and cut its link, or kill the
-# keeper. If both are stopped (helpless), nothing can stop the service, so two instances may run.
+# These faults hit the two processes of raftctl lead: the keeper, which runs the service, and the
+# guard, which kills the service if the keeper fails. "killed" kills the keeper. The other faults
+# cut the node's link, and send SIGSTOP to the keeper ("frozen"), the guard ("unguarded") or both
+# ("helpless"). In the last case nothing can stop the service, so two instances may run.
 OF_KEEPERS='frozen unguarded killed helpless helpless'
 
-# service_stays I PID: restart node I's keeper whenever it exits, like systemd, while PID is alive.
+# service_stays I PID: while PID is alive, restart raftctl lead on node I whenever it exits, as
+# systemd would.
 service_stays() {
 	while kill -0 "$2" 2>/dev/null; do
 		( "${KEEPER:-service_at}" "$1" --stop 1s ) 2>>"$TMP/keeper.$1" &
@@ -561,7 +571,8 @@ helpless_on() {
 	halt "$1" keeper guard
 	cut_on "$1"
 }
-# Exempt the tokens that ran on this node since helpless_on from the check for overlaps.
+# Nothing could stop this node's service since helpless_on, so it may have overlapped with another
+# instance. Record its fencing tokens, so that the checker ignores those overlaps.
 helpless_off() {
 	tail -c "+$(($(cat "$TMP/since.$1") + 1))" "$TICKS" | awk -v node="$1" '$3 == node { print $2 }' | sort -u >>"$TMP/excused"
 	frozen_off "$1"
@@ -579,7 +590,8 @@ t_service() {
 	for i in $nodes_all; do service_stays "$i" "$me" & done
 	serves
 	storm true
-	# Test the checker: with keeper and guard stopped, it must see two instances.
+	# Test the checker itself. With both processes of raftctl lead suspended, the old service
+	# keeps running, so the checker must see two instances.
 	serves
 	helpless_on "$at"
 	until_true seen_two || fail "the judge sees one service where two run"
@@ -598,7 +610,7 @@ tell
 
 # --- An address behind a gate -------------------------------------------------
 
-# Freeze everything on the node: the keeper, the guard and the module's thread.
+# Freeze everything on the node: both processes of raftctl lead, and the module's thread.
 dead_on() { halt "$1" keeper guard; swoon_on "$1"; }
 dead_off() { go "$1"; swoon_off "$1"; }
 
@@ -620,7 +632,8 @@ cable_off() { ip -n labbr link set "s$1" up; }
 machine_on() { netns_on "$1"; }
 machine_off() { netns_off "$1"; until_true client_link_up "$1"; }
 
-# address_storm CMD...: inject faults while CMD succeeds. Unlike t_service, this allows no overlap.
+# address_storm CMD...: inject faults while CMD succeeds, and record which nodes answer for the
+# floating IP address. Unlike in t_service, no fault excuses two nodes being active at once.
 address_storm() {
 	local i me=$BASHPID
 	KEEPER=holder_at RAFT_ET=100ms LOG_SIZE=8M

@@ -30,7 +30,8 @@ is_exact() {
 	printf '%s\n' a 12345678 abc | raftctl propose -g demo -q - &&
 		run "$1" && [ "$(commands)" = 4 ] && cmp out <(printf a12345678abc; cat command)
 }
-# Does the discouraged call misbehave? Go merges two commands, and the other languages split one.
+# Succeeds if the call that the manual warns against really breaks command boundaries. In Go it
+# merges two commands, and in the other languages it splits one command.
 is_wrong() {
 	run "$1" wrong || return
 	if [ "$1" = Go ]; then [ "$(commands)" = 5 ]; else [ "$(commands)" -gt 5 ]; fi

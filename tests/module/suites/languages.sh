@@ -3,8 +3,9 @@
 # languages.sh - builds a program around each snippet of the page "Any language", with Debian's
 # compilers, and has languages-guest.sh run them. TAP on stdout.
 #
-# Each program proposes the file "command", and prints the log up to a command of that length.
-# With an argument, it instead makes the calls that the page warns of.
+# Each program proposes the contents of the file "command". It then prints the log, and exits after
+# a command of the same length. Given an argument, it instead makes the calls that the page warns
+# of.
 set -eu -o pipefail
 cd "$(dirname "$0")/../../.."
 top=$PWD

@@ -29,7 +29,7 @@ vd=({a..z})
 # Limit the commands, so that even a fast machine fills at most a third of the disk per round.
 load() { "$RAFT_TOOLS/logwrites-load" -s "$SEED" -n 100 "$@"; }
 up1() { ctl 1 up "$RAFT_DIR/g.conf" --node 1 --log /dev/mapper/rec; }
-# Compact node 1's log. An empty snapshot will do, because only the log's new base matters.
+# Compact node 1's log. An empty snapshot will do, because only the new start of the log matters.
 cut1() { ctl 1 snapshot g --empty >/dev/null || :; }
 inject() { echo "$*" >"$(grep -l '^node 1$' /sys/kernel/debug/raft/*-g/progress | xargs dirname)/fault"; }
 
@@ -53,7 +53,8 @@ record_begin() { # record_begin I
 	echo >$trace/trace
 	echo 1 >$trace/tracing_on
 	raft_conf g 3 -s 64M CheckQuorum=off Snapshots="$RAFT_DIR/%g.%n.snap"	# in memory, where each write takes 4 KiB
-	# Start node 3 too. If it came later with an empty log, the leader would have to readmit it.
+	# Start node 3 briefly now. If it first appeared later with an empty log, it would look as
+	# if it had lost data, and would not count toward a quorum until the leader readmitted it.
 	up1
 	raft_up g 2 3
 	raft_wait_leader g 1 2 3 >/dev/null

@@ -26,7 +26,8 @@ bulk() {
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 dropped() { tc -n labbr -s qdisc show dev "v$laggard" | sed -nE 's/.*dropped ([0-9]+).*/\1/p'; }
 
-# path DELAY INTERFACE_RATE [RATE QUEUE]: the last two make a bottleneck in front of $laggard.
+# path DELAY INTERFACE_RATE [RATE QUEUE]: sets the delay and the rate of each node's link. RATE and
+# QUEUE add a bottleneck with that rate and queue size in front of the follower $laggard.
 path() {
 	local i
 	for i in 1 2 3; do
@@ -48,7 +49,8 @@ tcp() {
 	echo $(($(now_ms) - start))
 }
 
-# await_laggard FIELD VALUE: waits for at most half a minute.
+# await_laggard FIELD VALUE: waits up to 30 s until this status field of node $laggard reaches
+# VALUE.
 await_laggard() {
 	local field end=$((SECONDS + 30))
 	until raft_read g "$laggard" "$1" && [ "$field" -ge "$2" ] || [ $SECONDS -ge $end ]; do
@@ -63,8 +65,9 @@ rejoin() {
 	start=$(now_ms)
 }
 
-# beside_tcp NAME BYTES INDEX: $laggard applies INDEX at 40 % of the speed of TCP or more, and
-# fewer packets are dropped than delivered.
+# beside_tcp NAME BYTES INDEX: waits until node $laggard has caught up to INDEX, which transfers
+# BYTES. The transfer must reach at least 40 % of TCP's speed, and lose fewer packets than it
+# delivers.
 beside_tcp() {
 	local took drops tcp_took
 	await_laggard applied "$3"
@@ -74,7 +77,7 @@ beside_tcp() {
 		[ $((2 * took <= 5 * tcp_took && drops < $2 / 1232)) = 1 ]
 }
 
-# catch_up PATH...
+# catch_up PATH...: lets a follower catch up on 5 MB, over a network that path() sets up from PATH.
 catch_up() {
 	raft_down g "$laggard"
 	ns "$leader" "$RAFT_TOOLS/raft-bench" propose -g g -s 4096 -t 256 -b 64 -n 1280 >/dev/null

@@ -72,14 +72,14 @@ follow_page() {
 
 keeper_of() { on "$1" systemctl show -P MainPID raft-lead@web; }
 
-# Repeat, change and remove the keeper's options on machine I, which runs the service.
+# change_options I: repeat, change and remove the raftctl lead options on the serving machine I.
 change_options() {
 	local before
 	before=$(keeper_of "$1")
 	on "$1" sh -c "$enable"
 	refused 2 'no interface' on "$1" sh -c "${enable/eth0/eht0}"
 	is "$(keeper_of "$1")" "$before" "the keeper after a repeated and a mistyped command"
-	# The keeper refuses to start with a fence in a container.
+	# This change must fail, because raftctl lead refuses --fence in a container.
 	refused 1 'undoing the change' on "$1" sh -c "$enable --fence"
 	is "$(on "$1" raftctl lead web --show)" "$enable" "the options after a failed change"
 	isnt "$(keeper_of "$1")" 0 "the keeper after a failed change"

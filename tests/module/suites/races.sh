@@ -3,8 +3,8 @@
 # races.sh [FUNC...] - runs the module's cases under KCSAN, on two CPUs. TAP on stdout. A race
 # counts only if one of its two accesses is in the module, since the kernel has races of its own.
 #
-# KCSAN stops at one access in some thousands, and waits for another CPU to touch the same memory.
-# An emulated CPU needs longer for that than a real one.
+# KCSAN pauses at one memory access in some thousands, and waits for another CPU to touch the same
+# memory. Emulated CPUs are slow, so the options below lengthen that pause.
 # machine: kcsan --faults -m 2048 -t 3000 -e STRESS_SEED -e STRESS_SECONDS --append log_buf_len=16M
 # machine: --append kcsan.skip_watch=2000 --append kcsan.udelay_task=1500 --append kcsan.udelay_interrupt=200
 set -u

@@ -15,7 +15,7 @@ checked() { awk '{ print; print "echo \"status $? on $HOSTNAME\"; sleep 1" }'; }
 
 hints() { sed -n '/^cat <<.EOF/,/^EOF/s/^  //p' $guest | sed 's/--time 30s/--time 10s/; s/^wipe/wait; &/'; }
 
-# The user copies the token. Here it goes through a file.
+# Print the quick start's commands. A user would paste the join token, but the test uses a file.
 quick_start() {
 	sed -nE 's/^    (node[1-3]# )/\1/p' $page |
 		sed 's|raftctl create.*|& >/run/token \&\& cat /run/token|; s|raftctl join.*|& </run/token|'
@@ -33,7 +33,7 @@ printed "the kernel log names the next leader" 'demo: node [23] became the leade
 printed "tracefs is mounted" '^raft_state$'
 tap_check "the recording shows that node 1 stops" grep -q '^[0-9.]* node 1 ends' /mnt/out/run.html
 
-# Only the term, the timings and the election's winner differ from the page.
+# Keep only the output that is the same in every run: the term, the timings and the leader can vary.
 fixed() { grep -E '^(Created|Joined|    raftctl join|set x|  log  |  voters|[0-9]{2}$)' | grep -v 'node 3 (voter)' | sed 's/; .* free$//'; }
 tap_check "the quick start prints what its page shows" diff <(sed -n 's/^    //p' $page | fixed) <(sed -n '/^Created/,$p' /run/out | fixed)
 [ "$tap_failures" = 0 ] || sed 's/^/# /' /run/out /run/err

@@ -40,14 +40,16 @@ sh -c "${ADVICE:?is not in the manual}"
 pin=$(grep -rhE '^ +pgrep .*raft.*taskset' Documentation)
 tap_check "$1: the manual's command pins six threads" \
 	test "$(sh -c "$pin" | grep -c 'new.*: 0$')" = 6
-# The module runs pending softirqs when it sends, so the cards interrupt the other CPU. The small
-# budget hands their packets to ksoftirqd, as heavy traffic would.
+# The module's threads on CPU 0 run pending softirqs whenever they send, which would hide the
+# starvation. So route the network interrupts to CPU 1. The small budget defers the received packets
+# to ksoftirqd, as heavy traffic would.
 for irq in /proc/irq/*/virtio*-input.0; do echo 1 >"${irq%/*}/smp_affinity_list"; done
 echo 1 >/proc/sys/net/core/netdev_budget
 echo 1 >/proc/sys/net/core/dev_weight
 for i in 1 2 3; do lab_in $i sh -c 'echo 2 >/sys/class/net/eth0/queues/rx-0/rps_cpus'; done
 
-# Without throttling, a starved thread never runs, so the outcome does not depend on speed.
+# Disable real-time throttling. A starved thread then never runs, so the result does not depend on
+# the machine's speed.
 echo -1 >/proc/sys/kernel/sched_rt_runtime_us
 chrt -f -p 90 $$
 hogs=()
