@@ -10,7 +10,8 @@ t_etcd() {
 }
 t "raft-etcd: one store, leases, a late write, snapshots" t_etcd 4
 
-# A new incarnation restarts its proposal numbers. The daemon must still recognize its own writes.
+# Node 3 switches to a higher incarnation (boot number) while raft-etcd is running, which restarts
+# the node's proposal numbers. raft-etcd must still recognize its own writes in the log.
 t_etcd_boot() {
 	boot_behind
 	ns 3 "$RAFT_TOOLS/raft-etcd" 2>"$TMP/daemon" &

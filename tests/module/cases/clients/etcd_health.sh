@@ -1,19 +1,20 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# etcd_health.sh - raft-etcd tells the truth about its node, the other members, and an import.
+# etcd_health.sh - raft-etcd accurately reports its node's health, the other members' URLs, and the
+# outcome of an import.
 # machine: um
 
 # shellcheck source=tests/module/etcd.sh
 . "$TOP/tests/module/etcd.sh"
 
-# checks I: the statuses of two readiness checks and two liveness checks.
+# checks I: prints the HTTP status codes of node I's two readiness checks and two liveness checks.
 checks() {
 	ns "$1" curl -s -o "$TMP/page" -w '%{http_code} ' \
 		'http://127.0.0.1:2379/{health,readyz,livez,health?serializable=true}'
 }
 
-# urls I [HOST]: the client URLs that a client on node I learns.
+# urls I [HOST]: requests the member list from a client on node I, and prints the client URLs in it.
 urls() { ns "$1" curl -s "http://${2:-127.0.0.1}:2379/v3/cluster/member/list" -d '{}' | grep -oP 'http://[^"]+' | xargs; }
 # lists URLS OPTIONS: restarts the daemons with OPTIONS (% is the node id). Node 1 must list URLS.
 lists() {
@@ -111,7 +112,8 @@ t_etcd_stalled() {
 	rmdir "$TMP/spool"
 	call 1 lease/grant '{"ID":7,"TTL":30}' -f
 	for size in 40000 4; do
-		# The large puts may leave no room for a renewal.
+		# Renew the lease first, because the large puts may leave no log space for a
+		# renewal.
 		call 1 lease/keepalive '{"ID":7}'
 		page 1 'v3/kv/put?[1-999]' -f --fail-early -o "$TMP/page" \
 			-d "{\"key\":\"key1\",\"value\":\"$(printf "%0${size}d" 0)\"}" && fail "the log does not fill"
@@ -129,7 +131,8 @@ t_etcd_stalled() {
 }
 t "raft-etcd: a full log fails the health checks, and pauses the leases" t_etcd_stalled
 
-# An empty command still commits, so an idle node sees no stall.
+# The log is too full for a large put, but an empty command still commits. Idle nodes therefore see
+# no stalled commit, yet their health checks must fail too.
 t_etcd_nearly_full() {
 	local i
 	cluster demo 3 -s 1M
@@ -149,7 +152,8 @@ t_etcd_nearly_full() {
 }
 t "raft-etcd: so does a log with room for small commands only" t_etcd_nearly_full
 
-# recipe PAGE REGEX: extracts options from the manual, with the test's addresses and paths.
+# recipe PAGE REGEX: prints the raft-etcd options that REGEX matches on this page of the manual. The
+# example addresses and paths are replaced with those of the test.
 recipe() { grep -ozP -- "(?s)$2" "$TOP/Documentation/use/$1.rst" | tr '\0\\\n' ' ' | sed "s|192.0.2|10.77.0|g; s|/etc/raft|$TMP|g"; }
 # protects OPTIONS MESSAGE...: a daemon that starts with OPTIONS must log each MESSAGE.
 protects() {
@@ -188,7 +192,8 @@ t "raft-etcd: the manual's options combine, and the daemon logs each address's p
 
 import_from_2() { ns 1 "$RAFT_TOOLS/raft-etcd" import --endpoints 10.77.0.2:2379 127.0.0.1:2379; }
 
-# A second group mocks etcd. The client renews as rarely as a session of etcd's Go client.
+# An import must notice clients that still use the source etcd, which a second group mocks here. The
+# client renews its lease only every 20 s, like a session of etcd's Go client.
 t_etcd_import_guard() {
 	local i renewer
 	for i in 1 2; do on_machine $i "raftctl create demo --address 10.77.0.$i --log-size 1M" >/dev/null; done

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# etcd_joins.sh - raft-etcd beside a new member whose daemon has not started yet.
+# etcd_joins.sh - tests raft-etcd when a new member has joined, but does not run raft-etcd yet.
 # machine: um
 
 # shellcheck source=tests/module/etcd.sh
@@ -31,7 +31,7 @@ t_etcd_restored_members() {
 	is "$(raft_get demo 4 node_id)" 2 "the reused id"
 	sleep 1
 	is "$(names 3)" "first http://10.77.0.3:2379" "the members before the new daemon starts"
-	# The second put exceeds the old machine's quota.
+	# The second put would fail if the 1 MiB quota of the former node 2 still applied.
 	for _ in 1 2; do large_put 3; done
 	daemon 4 --name second --listen 0.0.0.0:2379
 	sleep 2
@@ -50,7 +50,8 @@ t_etcd_join_keeps_format() {
 	joins 4 1
 	sleep 2
 	call 1 kv/put '{"key":"key1"}' | grep 'space exceeded' || fail "the join has disarmed the alarm"
-	# A restarted daemon cannot know that the new member has begun with a snapshot.
+	# After a restart, node 2's daemon no longer knows that the new member started from a
+	# snapshot. So it refuses to clear the alarm, whereas node 1's daemon still clears it.
 	kill_daemon 2
 	daemon 2
 	daemon_says 2 serves

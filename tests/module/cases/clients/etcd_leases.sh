@@ -21,7 +21,7 @@ ballast() { printf "{\"key\":\"load\",\"value\":\"%0$(($1 * 333 * 4))d\"}" 0 >"$
 is_alive() { call "$leader" lease/leases '{}' | grep -q "\"ID\":\"$1\""; }
 ttl_of() { grep -oP '\bTTL(":"|\()\K\d+' <<<"$1"; }
 
-# trusts ID COMMAND...: the command confirms a TTL, and the lease lasts that long.
+# trusts ID COMMAND...: COMMAND must return a TTL for lease ID, and the lease must last that long.
 trusts() {
 	local answer ttl
 	answer=$("${@:2}")
@@ -34,8 +34,8 @@ t_etcd_true_ttl() {
 	local size id=10 holders
 	narrow_follower 400kbit
 	is "$(ttl_of "$(call $follower lease/grant '{"TTL":2}')")" 2 "the TTL without lag"
-	# The follower lags by 0.9 seconds, and then by 3. Leases expire at a daemon's tick, once a
-	# second, so the rounds begin at different phases of that tick.
+	# A 42 KB put delays the follower by 0.9 s, and a 150 KB put by 3 s. raft-etcd expires
+	# leases once a second, so the sleep starts each round at a different point in that second.
 	for size in 42 42 42 42 150; do
 		sleep 0.35
 		ballast $size

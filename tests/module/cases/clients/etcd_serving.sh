@@ -55,7 +55,7 @@ t_etcd_clients_leave() {
 		# shellcheck disable=SC2086
 		etcdctl_on $follower --endpoints "$all" $words || fail "etcdctl $words stays on the stuck node"
 	done
-	# A connection that is still closing would keep its namespace alive.
+	# Let the connections finish closing, or they would keep their network namespace alive.
 	sleep 1
 }
 t "raft-etcd: a stuck node hangs up on JSON calls, and etcdctl leaves it" t_etcd_clients_leave
@@ -78,7 +78,7 @@ grpc_serves() {
 }
 has_leader() { page "$1" metrics | grep -x 'etcd_server_has_leader 1'; }
 
-# working I: the interfaces that work on node I.
+# working I: tries raft-etcd's client interfaces on node I, and prints the names of those that work.
 working() {
 	local name quick=(-f -m 0.5)
 	try livez page "$1" livez "${quick[@]}"
@@ -98,7 +98,8 @@ working() {
 	done
 }
 
-# only CAUSE INTERFACE...: exactly these must work on the follower, plus three that always work.
+# only CAUSE INTERFACE...: checks that only the listed interfaces work on the follower, apart from
+# livez, serializable and status, which always work. CAUSE labels the failure message.
 only() { is "$(working $follower | xargs)" "$(xargs <<<"livez serializable status ${*:2}")" "$1"; }
 # serves_again CAUSE: all interfaces of the follower must recover without a restart.
 serves_again() {
@@ -182,7 +183,8 @@ t_etcd_slow() {
 	RAFT_ET=$STOCK_ET on_own_disks 4M
 	watches_on $follower
 	modprobe sch_tbf 2>/dev/null || :
-	# With a shorter queue, losses can stop the follower for over three seconds, which is a stall.
+	# Keep the queue this long. With a shorter one, packet loss can block the follower for over
+	# three seconds, which raft-etcd treats as a stall.
 	tc -n labbr qdisc add dev "v$follower" root tbf rate 300kbit burst 4k limit 64k
 	puts "$leader" 30
 	lags_for 20
@@ -197,7 +199,8 @@ t_etcd_slow() {
 }
 t "raft-etcd: a heavy load and a long snapshot end no watch" t_etcd_slow
 
-# The first part of the leader's snapshot fits, and is discarded when the rest does not.
+# The follower's disk has room for only the start of the leader's snapshot, so each transfer fails
+# and is discarded. The leader must pause between attempts.
 t_etcd_nearly_full_disk() {
 	local before sent
 	on_own_disks 1M
@@ -219,7 +222,8 @@ t_etcd_nearly_full_disk() {
 }
 t "raft-etcd: a snapshot that does not fit is retried after a pause" t_etcd_nearly_full_disk
 
-# The follower's daemon has its temporary files on another disk, so a backup finds room.
+# A follower that lags because its disk is full must refuse a backup. Its daemon is restarted with
+# its temporary files on another disk, so that the backup does not simply fail for lack of space.
 t_etcd_stale_backup() {
 	on_own_disks 1M
 	kill_daemon $follower

@@ -73,7 +73,8 @@ has_lines() { [ "$(wc -l <"$1")" = "$2" ]; }
 t_tickets() {
 	local i last=0
 	cluster demo 2 -s 1M SnapshotAt=5
-	# The second run resumes from its state file. The third has no state, and must catch up.
+	# The second run on node 1 resumes from the first run's state file. The run on node 2 has no
+	# state file, and must catch up.
 	for i in 1 1 2; do
 		: >"$TMP/drawn"
 		nsenter --net=/run/netns/n$i "$RAFT_TOOLS/example-tickets" "$TMP/state.$i" < <(seq 400) >"$TMP/drawn" &
@@ -144,7 +145,8 @@ t_account() {
 	is "$(total 1 'deposit 0')" 75 "the balance after the second upgrade"
 	index=$(head -c 600K /dev/zero | ctl 1 propose -g demo --stdin)
 	until_true has_snapshot 1 $((index - 1)) || fail "no snapshot"
-	# After a restart, readers begin with the snapshot.
+	# Restart the node, so that the program has to load the snapshot instead of replaying the
+	# log.
 	account_ends
 	raft_down demo 1
 	raft_up demo 1

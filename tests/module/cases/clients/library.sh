@@ -108,8 +108,9 @@ takes_more() {
 	for i; do until_true has_taken "$i" $(($(grep -c '^job-' "$TMP/taken.$i") + 2)) || fail "worker $i gets no jobs"; done
 }
 
-# crash_deaf I: blocks node I's input, and crashes it with commands in flight, which the others
-# commit. Restarts the node once their results are only in a snapshot.
+# crash_deaf I: drops node I's incoming packets, so that it never learns that its commands commit,
+# and then crashes the node. Restarts it once the other nodes have compacted those commands away, so
+# that their results exist only in a snapshot.
 crash_deaf() {
 	local i last
 	ns "$1" nft 'add table ip deaf; add chain ip deaf in { type filter hook input priority 0; policy drop; }'
@@ -138,7 +139,7 @@ t_library_jobs() {
 	other=$(($(raft_wait_leader g 1 2 3) % 3 + 1))
 	crash_deaf $other
 
-	# No program takes snapshots until the log is full.
+	# Suspend the state machines, so that no snapshots are taken and the log fills up.
 	kill -STOP "${queues[@]}"
 	for i in 100000 4000; do
 		while ctl $other propose -g g -q --timeout 2s "$(printf "%${i}s" x)" 2>/dev/null; do :; done
@@ -180,7 +181,8 @@ t_library_resume() {
 }
 t "library: a stored state resumes, but not in a group that was created anew or restored" t_library_resume 1
 
-# replay.py checks that apply sees the same commands as before, and then adds more.
+# Each run of replay.py checks that its state machine receives the same commands as in earlier runs,
+# and then proposes more commands.
 t_library_restore() {
 	local replay="/usr/bin/python3 $TOP/tests/library/replay.py $TMP/seen"
 	use_python_package
