@@ -49,7 +49,7 @@ t_frozen() {
 }
 t "a node that is frozen says and writes nothing, and goes on when it is thawed" t_frozen
 
-# The length of a sleep is unknown, so the leader must drop its lease.
+# A leader cannot know how long it will stay frozen, so it must give up its lease.
 t_frozen_lease() {
 	alone_with_lease
 	# shellcheck disable=SC2046

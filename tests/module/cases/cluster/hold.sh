@@ -16,8 +16,8 @@ hogs() {
 hogs_gone() { local pid; for pid in "${HOGS[@]}"; do wait "$pid" || :; done; HOGS=(); }
 above() { chrt -f 90 "$@"; }
 
-# above_ends NODE COMMAND: runs COMMAND at a higher priority than the hogs, then kills them. Fails
-# if they had already exited.
+# above_ends NODE COMMAND: runs COMMAND at a higher priority than the CPU hogs, and then kills the
+# hogs. Fails if the hogs exited before COMMAND finished.
 above_ends() {
 	above nsenter "--net=/run/netns/n$1" sh -c "$2 && kill ${HOGS[*]}"
 }
@@ -82,7 +82,8 @@ hold_on() {
 	times=$(stat -c '%n %y' /lab/nvme/g.*.log)
 	term=$(raft_get g "$leader" term)
 	hogs 60
-	# Wait for the hogs to start. That must happen at high priority, as they starve this shell.
+	# The sleep gives the CPU hogs time to start. It is part of the high-priority command,
+	# because the hogs starve this shell.
 	above_ends "$leader" "sleep 2; $RAFT_TOOLS/raft-bench propose -g g -t 8 -r 50 -T 10 -j" >"$TMP/bench" ||
 		fail "those processes were gone before: $(cat "$TMP/bench")"
 	hogs_gone
@@ -113,7 +114,8 @@ count_flushes() {
 	raft_down g 1
 }
 
-# Flushes need a kworker that is not real-time, so the manual prefers a file to a raw device.
+# A log on a raw device needs cache flushes, which depend on a kworker that is not real-time. A log
+# file on ext4 uses FUA instead. This test confirms the manual's advice to prefer a file.
 t_hold_flushes() {
 	nvme_ready
 	dd if=/dev/zero of=$NVME bs=1M count=1 status=none oflag=direct

@@ -197,7 +197,8 @@ some_more() {
 }
 t "no memory for who cannot wait: a worker fetches it, and the group goes on" t_memory_nowait 1
 
-# These commands need two contiguous pages, either alone or batched in a message.
+# Simulate fragmented memory by failing atomic allocations of two contiguous pages. The commands are
+# sized to need such an allocation, either alone or when they share a message.
 t_memory_fragmented() {
 	local two=/sys/kernel/slab/kmalloc-8k/failslab size
 	faults_ready
@@ -208,7 +209,8 @@ t_memory_fragmented() {
 	echo 1 >$two
 	trap 'faults_end; echo N >$FAULTS_DIR/failslab/cache-filter; echo 0 >/sys/kernel/slab/kmalloc-8k/failslab' EXIT
 	faults failslab cache-filter=Y ignore-gfp-wait=Y stacktrace-depth=9 probability=100
-	# A follower keeps the commands of a message that precede the first failed allocation.
+	# If an allocation fails partway through a message, the follower must keep the commands that
+	# came before, instead of dropping the whole message.
 	printf '%04080d\n' 1 2 | propose g "$leader" -q -b 2
 	raft_level g 1 2 3
 	is "$(raft_get g $((leader % 3 + 1)) msgs_bad)" 0 "dropped messages"

@@ -7,7 +7,8 @@
 # machine: vm
 
 SOAK=${SOAK:-15}		# seconds
-# Proposers stop below this many free bytes: without compaction, a full node would drop out.
+# Proposers stop when the log has fewer free bytes than this. The test never compacts, so a node
+# with a full log could not take part any more.
 SOAK_ROOM=24000000
 
 soaking() { [ ! -e "$TMP/soak.end" ]; }
@@ -22,7 +23,7 @@ soak_proposer() {
 		k=$((k + 1))
 		n=$(((k + p) % 3 ? 40 : 1500))
 		lines "p$p-$k" $n >"$TMP/in.$p"
-		# Avoid the function ns, so that $! is the pid of raftctl itself.
+		# Call nsenter directly instead of the ns() helper, so that $! is raftctl's own pid.
 		nsenter "--net=/run/netns/n$i" stdbuf -oL "$RAFT_TOOLS/raftctl" propose -g g - \
 			<"$TMP/in.$p" >"$TMP/out.$p" 2>>"$TMP/err.$p" &
 		pid=$!
@@ -58,7 +59,8 @@ soak_order() {
 		END { exit bad > 0 }' >&2 || fail "a proposer's lines are not there once each, in order"
 }
 
-# True after a log read, a kill and a commit. A slow kernel needs over SOAK seconds for these.
+# Succeeds once a reader has read the log, a proposer has been killed, and a command has committed.
+# On a slow kernel, this takes longer than SOAK seconds.
 soaked() { grep -qsx log "$TMP/seen" && [ -s "$TMP/killed" ] && grep -qs . "$TMP"/acked.*; }
 
 t_soak() {
