@@ -22,7 +22,8 @@ t "batches of each node at once, each in order" t_batches
 
 t_batch_leaders() {
 	local i term pids=()
-	# With this small limit, a batch is accepted in parts.
+	# MaxUncommitted is smaller than one batch, so the kernel accepts each batch in several
+	# parts.
 	cluster g 3 -s 64M MaxUncommitted=4K
 	term=$(raft_get g "$leader" term)
 	for i in 1 2 3; do probe $i stream-batch g "s$i" 2000 64 100 & pids+=($!); done

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# binding.sh - programs that bind to their group late or without a name, or that outlast it.
+# binding.sh - tests how an open /dev/raft binds to a group: programs that attach late, that do not
+# name their group, or that keep running after the group stops.
 # machine: um
 
 t_pollers_wake() {

@@ -25,7 +25,8 @@ t_fair_nonblocking() {
 }
 t "a large non-blocking write commits amid small ones" t_fair_nonblocking 2
 
-# A third node could lag behind the saturated uplink, since the quorum does not need it.
+# Use only two nodes. The quorum would not need a third node, so that node could fall behind while
+# the leader's uplink is saturated.
 t_fair_nodes() {
 	local follower
 	narrow_cluster 2
@@ -36,7 +37,8 @@ t_fair_nodes() {
 }
 t "busy writers on one node do not shut out those on another" t_fair_nodes 2
 
-# The second write is refused, and its file stays open.
+# A non-blocking writer gets EAGAIN for its second write, and keeps its file open without retrying.
+# It must keep its place in the queue at first, but must not block other writers forever.
 t_fair_abandoned() {
 	RAFT_ET=20s RAFT_PATIENCE=120 cluster g 2 MaxUncommitted=4K
 	pull 1
@@ -50,7 +52,8 @@ t_fair_abandoned() {
 		except BlockingIOError:
 			print("ready", file=sys.stderr, flush=True)
 		signal.pause()'
-	# Blocking and non-blocking writers are tied, so one proposal may still go first.
+	# Neither blocking nor non-blocking writers have precedence at this point, so one blocking
+	# proposal may still overtake the refused write. A second proposal must not.
 	ctl 1 propose -g g --timeout 500ms first 2>/dev/null || :
 	refused 1 'too much waits' ctl 1 propose -g g --timeout 500ms overtakes
 	mend 1

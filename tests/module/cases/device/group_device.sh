@@ -9,7 +9,8 @@
 device_check() { "$TOP/tests/module/progs/device.py" "$@"; }
 echo_to() { echo "$2" >"/dev/raft-$1/log"; }
 as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
-# copy_node NAME PATH: a device node that outlasts the module, as a container's does.
+# copy_node NAME PATH: copies group NAME's device node to PATH. Like a device node in a container,
+# the copy remains when the module is unloaded.
 copy_node() {
 	local major minor
 	IFS=: read -r major minor <"/sys/class/raft_log/$1/dev"
@@ -93,7 +94,8 @@ t "a namespace's programs do not fall back to the host's group of the same name"
 
 t_device_reload() {
 	local name
-	# The last two names have the same hash on a little-endian machine.
+	# Minor numbers come from a hash of the name. g950 and g997 collide on little-endian
+	# machines.
 	host_up a b g950 g997
 	is $(($(stat -c 0x%T /dev/raft-g997/log) - $(stat -c 0x%T /dev/raft-g950/log))) 1 "the distance of the minors"
 	for name in g950 g997; do

@@ -80,7 +80,7 @@ t_events() {
 }
 t "events tell of changes and of the end" t_events
 
-# A program that asks for the status, then waits for the next change, misses none.
+# A program that alternately reads the status and waits for a change must not miss a leader change.
 t_events_follow() {
 	local i
 	cluster g 3
@@ -149,7 +149,8 @@ t_uevent() {
 }
 t "uevents tell of roles, in their namespace only" t_uevent
 
-# A restarted node sends its "add" uevent before it hears from any peer.
+# A restarted node sends its "add" uevent before it hears from any peer, so the membership and the
+# term in that uevent must come from its log.
 t_uevent_add() {
 	cluster g 1
 	raft_down g 1

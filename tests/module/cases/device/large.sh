@@ -39,12 +39,13 @@ t_large_lossy() {
 }
 t "commands of $LARGE bytes over a network that loses, doubles, delays and reorders" t_large_lossy
 
-# The queue of the leader loses nothing, and lets control messages go first, as pfifo_fast does.
+# A slow link alone must not cause retransmissions. The leader's qdisc drops no packets here, and
+# sends control messages first, as pfifo_fast does.
 t_slow_line() {
 	local sent
 	RAFT_ET=5s cluster g 3 -s 64M Heartbeat=50ms ProposeTimeout=60s
 	modprobe -a sch_tbf sch_prio 2>/dev/null || :
-	# Two CPUs would reorder the datagrams, which also causes retransmissions.
+	# Receive on one CPU. Two CPUs would reorder the datagrams, and so cause retransmissions.
 	[ "$(nproc)" = 1 ] ||
 		ip netns exec labbr sh -c "echo 1 >/sys/class/net/v$leader/queues/rx-0/rps_cpus"
 	ns "$leader" tc qdisc add dev eth0 root handle 1: tbf rate 4mbit burst 4k limit 32mb

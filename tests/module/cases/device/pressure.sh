@@ -97,7 +97,8 @@ t_stream() {
 }
 t "one file, commands that do not wait, leaders that change: all there in order" t_stream
 
-# Under load, commands cost at most two messages each: the next ones announce their commit.
+# Under load, the leader sends at most two messages per command, one to each follower. It needs no
+# separate commit messages, because later commands carry the commit index.
 t_pressure_gathers() {
 	local before
 	! has_kasan || skip "this kernel takes longer for one command than others are waited for"

@@ -29,7 +29,8 @@ t_quota_writes() {
 }
 t "queued writes take a bounded share of the RAM, and other groups go on" t_quota_writes 2
 
-# The core still has room here, and the quota is released by timeouts alone.
+# MaxUncommitted is huge, so only the memory quota blocks writers. Nothing commits without a quorum,
+# so poll() must wake when timed-out writes release their quota.
 t_quota_poll() {
 	raft_conf g 2 ProposeTimeout=20s MaxUncommitted=1G
 	raft_up g 1
@@ -84,7 +85,8 @@ t_quota_threads() {
 }
 t "blocked threads take a bounded share of the RAM, until a kill or a stop" t_quota_threads 2
 
-# cgroup_of BYTES: ${limited[@]} COMMAND runs in $cgroup, which has that much memory.
+# cgroup_of BYTES: creates $cgroup with this memory limit. To run a command in the cgroup, prefix it
+# with "${limited[@]}".
 cgroup_of() {
 	echo +memory >/sys/fs/cgroup/cgroup.subtree_control || lacking um "memory controller"
 	cgroup=$(mktemp -d -p /sys/fs/cgroup)

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# readers.sh - concurrent read barriers share round trips, which are counted rather than timed.
+# readers.sh - concurrent read barriers must share network round trips. The test counts the round
+# trips instead of measuring time.
 # machine: vm
 
 t_readers_share() {

@@ -20,8 +20,8 @@ t_foreign_log() {
 }
 t "a log of another node or group" t_foreign_log
 
-# With both hard state slots erased, the start of the log is unknown. storage/faults.sh covers other
-# kinds of corruption.
+# Erase both copies of the hard state (term, vote and log metadata), so that the node cannot find
+# the start of its log. storage/faults.sh covers other kinds of corruption.
 t_damaged() {
 	local log=$RAFT_DIR/g.2.log
 	cluster g 3
@@ -45,8 +45,8 @@ t_torn() {
 	local log=$RAFT_DIR/g.2.log at i
 	cluster g 3
 	lines whole 30 | propose g 1 -q
-	# Retry if the copy came too late. After a second, the hard state marks the record as
-	# durable, and it then counts as corrupt instead of torn.
+	# Retry if the copy was taken too late. A second after the write, the log's metadata marks
+	# the record as durable. Damage to it then counts as corruption instead of a torn write.
 	for i in {1..20}; do
 		lines "last$i" 1 | propose g 2 -q
 		cp "$log" "$TMP/crash"
@@ -102,9 +102,9 @@ t_address() {
 }
 t "an address that is not here, or taken" t_address 4
 
-# Two machines use the same node id in a group without a key. The peers trust the newer incarnation,
-# so the real node may be locked out until it restarts. The majority keeps committing, and no
-# command is lost or duplicated.
+# Two machines use the same node id in a group without a key. The peers trust the machine that
+# started later, so the real node may be locked out until it restarts. The majority must keep
+# committing, and no command may be lost or duplicated.
 t_same_id() {
 	cluster g 3
 	mkdir "$RAFT_DIR/fake"
@@ -182,7 +182,8 @@ t_badinput() {
 }
 t "bad input to every ioctl" t_badinput
 
-# raftctl silently skips a feature whose bit is missing. Only FAULTS depends on the build options.
+# The module must announce its feature bits, because raftctl silently skips a feature whose bit is
+# missing. FAULTS depends on the build options, and CONFINED on the device that was opened.
 t_features() {
 	local name bit announced
 	announced=$(ns 1 "$RAFT_TOOLS/raftctl" --version | grep -oP 'features \K0x\w+')

@@ -16,16 +16,18 @@ stress_start() {
 stress_ended() { ! pgrep -x module-stress >/dev/null; }
 stress_stop() {
 	kill "${stressors[@]}"
-	# Under KCSAN, the workers would get too little CPU time to exit. Some are gone already.
+	# Raise the workers' priority, or under KCSAN they would get too little CPU time to exit.
+	# Ignore errors, because some workers have already exited.
 	ps -C module-stress -Lo lwp= | xargs -r renice --priority 0 -p &>/dev/null || :
-	# io_uring's threads have names of their own, so the processes are selected by their IDs.
+	# List the leftover threads by pid, because a search by name would miss io_uring's threads.
 	until_true stress_ended ||
 		fail "killed processes are left: $(ps -p "$(pgrep -d, -x module-stress)" -Lo pid,stat,comm)"
 	all_succeed "${stressors[@]}"
 	stressors=()
 }
 
-# stress_phase RESULT...: waits until each RESULT has occurred, to prove that the phase covered it.
+# stress_phase RESULT...: lets the random calls run until each RESULT, such as "write EFAULT", has
+# been reported. This proves that the test has reached those code paths.
 stress_phase() {
 	local result
 	sleep $((${STRESS_SECONDS:-5} / 5))
@@ -43,19 +45,20 @@ t_stress() {
 	cp "$RAFT_TOOLS/module-stress" "$TMP"
 	chmod 666 /dev/raft
 	before=$(kernel_memory)
-	# Two idle groups share the port. With only one, a file that names no group could bind to it
-	# by default.
+	# Start two idle groups on the same port as group g. A single idle group would become the
+	# default group when g stops, and would then receive the random calls that name no group.
 	export RAFT_ET=$STOCK_ET
 	cluster spectator 3 -s 1M
 	cluster bystander 3 -s 1M
 	other_term=$(raft_get bystander 1 term)
-	# On an overloaded machine, a follower that is slow to install a snapshot would depose the leader.
+	# Use a long election timeout. On an overloaded machine, a follower that is slow to install
+	# a snapshot would otherwise depose the leader.
 	RAFT_ET=4s cluster g 3 -s 4M Memory=256K MaxUncommitted=256K ProposeTimeout=3600s
 	term=$(raft_get g 1 term) follower=$((leader % 3 + 1))
 
 	for i in "$leader" $follower; do stress_start "$i" "${nobody[@]}"; done
 	stress_phase {write,read,uring-write,uring-fixed-write,sqpoll,PROPOSE_BATCH,SNAPSHOT}' ok' 'write EFAULT'
-	# Without the right to take snapshots, the programs fill the log.
+	# Deny the stress programs the right to take snapshots, so that they fill the log.
 	for i in 1 2 3; do ctl $i set -g g StateGroup=daemon; done
 	stress_phase '.* ENOSPC'
 	stress_stop
@@ -75,12 +78,13 @@ t_stress() {
 	for i in 1 2 3; do ctl $i down bystander --no-transfer; ctl $i down spectator --no-transfer; done
 	raft_unload
 	grep 'calls by' "$TMP/results" >"$TMP/remarks"
-	# KASAN keeps freed memory in quarantine. That kernel has kmemleak instead.
+	# Skip this check under KASAN, which quarantines freed memory. There, kmemleak finds leaks.
 	has_kasan || until_true memory_is_back || fail "$(($(kernel_memory) - before)) KiB are not freed"
 }
 realtime "random calls, forks and kills, with a full log, without a quorum, and at a stop" t_stress
 
-# Each team of writers has at most 32 KiB in flight. A batch that is split waits once per part.
+# A team is a set of identical writers on one node, with at most 32 KiB in flight. Batches use
+# smaller commands, because a batch that the kernel splits must queue again for each part.
 t_stress_fairness() {
 	local kinds=(write batch poll retry uring) teams kind count bytes round i
 	echo "STRESS_SEED=${STRESS_SEED:-1}"

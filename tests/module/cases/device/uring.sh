@@ -20,7 +20,7 @@ uring_ends() {
 	[[ $results =~ ^$1$ ]] || fail "the results are '$results', not '$1'"
 }
 
-# More writes than the core accepts, so that most of them wait for room.
+# Submit more writes than a node may have pending, so that most of them must wait in a queue.
 t_uring() {
 	local follower
 	cluster g 3 ProposeTimeout=600s MaxUncommitted=256K
@@ -45,7 +45,8 @@ t_uring_timeout() {
 	uring_submit 1 late 1100 16
 	uring_ends "[0-9]+ ETIMEDOUT [0-9]+ EAGAIN"
 	mv "$TMP/uring" "$TMP/late"
-	# The core still has those proposals, so now the core itself refuses.
+	# The timed-out proposals are still pending in the Raft core, so the next writes run into
+	# the core's own limit of 1024 proposals.
 	ctl 1 set -g g ProposeTimeout=600s
 	uring_submit 1 next 300 16
 	shows 1 pending 1024
@@ -85,7 +86,7 @@ t "io_uring: cancellation, a killed writer, the queue's limit, a stop" t_uring_c
 
 is_gone() { [ ! -e "/proc/$1" ]; }
 
-# The quorum returns only after each process has ended.
+# The node stays partitioned until the writer has exited, so the exit cannot rely on a commit.
 t_uring_killed() {
 	local mode users
 	cluster g 2 ProposeTimeout=600s
@@ -106,8 +107,9 @@ t_uring_killed() {
 }
 realtime "io_uring: writes do not outlive a killed process, or delay its end" t_uring_killed 2
 
-# An io-wq worker ends at once, but the thread on whose behalf it wrote still waits for the writes.
-# A process that is already in exit() cannot be killed.
+# Pending writes must not block exit() or execve(), even if an io-wq worker issued them. The worker
+# exits at once, but the submitting thread still waits for the writes. SIGKILL would not help,
+# because it has no effect on a process that is already in exit().
 t_uring_stuck() {
 	local mode users
 	cluster g 2 ProposeTimeout=600s
@@ -124,7 +126,8 @@ t_uring_stuck() {
 }
 realtime "io_uring: writes do not block exit() or make execve() spin, also from a worker thread" t_uring_stuck 2
 
-# Each write of a chain commits before the periodic check for dying submitters would see it.
+# The module periodically looks for pending writes of dying processes. Linked writes run one by one,
+# and each commits too quickly for that check to see it. A kill must still end the chain.
 t_uring_killed_chain() {
 	local mode before
 	ns 1 tc qdisc add dev eth0 root netem delay 10ms
@@ -156,10 +159,12 @@ t_uring_orderly_exit() {
 }
 t "io_uring: a program that closes everything and exits leaves its writes queued" t_uring_orderly_exit 2
 
-# One writer that preempts the port's thread simulates many writers on many CPUs.
+# A writer retries on a full log, at a higher priority than the module's raft/PORT thread and on the
+# same CPU. This simulates many writers on many CPUs. The leader must still send heartbeats.
 t_uring_retries() {
 	local size thread term
-	# Of two equal logs, the follower's may fill up first. The last write would then time out.
+	# Give the leader the smaller log. With equal sizes, the follower's log could fill up first,
+	# and the last write would time out instead of failing with ENOSPC.
 	for size in 1 2; do RAFT_ET=$STOCK_ET raft_conf g 2 -s ${size}M; raft_up g $size; done
 	[ "$(raft_wait_leader g 1 2)" = 1 ] || until_true ctl 2 transfer -g g 1
 	leader=1

@@ -4,13 +4,15 @@
 # waiters.sh - a commit wakes only the threads that it concerns, and no request waits for ever.
 # machine: um
 
-# slept_once PID THREADS: PID must succeed with one sleep per thread, plus a margin for page faults.
+# slept_once PID THREADS: process PID must succeed, and each of its threads must have slept only
+# once. The limit includes a margin, because page faults also cause sleeps.
 slept_once() {
 	all_succeed "$1"
 	[ "$(<"$TMP/sleeps")" -le $(($2 * 3 / 2)) ] || fail "$2 threads slept $(<"$TMP/sleeps") times"
 }
 
-# There are more waiters than the owner thread wakes directly, and no later commit wakes the rest.
+# The module's raft/PORT thread wakes only a limited number of waiters itself. The remaining waiters
+# must also wake up, although no further commit follows.
 t_waiters_idle() {
 	cluster g 1
 	crowd 1 wait 400 30 >"$TMP/sleeps"
@@ -58,7 +60,8 @@ t_waiters_backlog() {
 }
 t "blocked proposers commit oldest first, and wake once" t_waiters_backlog 2
 
-# Each change of the node's role also retries the backlog, so elections are rare here.
+# The election timeout is long, because a role change also retries the queued proposals. Such a
+# retry would hide a failure to advance the queue when the large proposal times out.
 t_waiters_withdrawn() {
 	local large
 	RAFT_ET=20s RAFT_PATIENCE=120 cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
@@ -87,7 +90,8 @@ t_waiters_nonblocking() {
 }
 t "a long backlog leaves room for callers that must not block" t_waiters_nonblocking 2
 
-# io_uring warns after five minutes. On real time, this case takes that long.
+# io_uring warns if a closed ring still has a request after five minutes. Without simulated time,
+# this test really takes that long.
 t_waiters_closed_ring() {
 	grep -q time-travel /proc/cmdline || [ -n "${TEST_LONG:-}" ] || skip "needs simulated time"
 	RAFT_ET=10s cluster g 2 ProposeTimeout=3600s
