@@ -26,7 +26,8 @@ t_alarm_partition() {
 }
 t "a node is cut off, and then stopped" t_alarm_partition
 
-# The timer interrupts are on time. The second stall is shorter, so it sets no new maximum.
+# Pause the module's thread twice, while its timer interrupts still fire on time. The second pause
+# is shorter, so it does not raise timer_late_max_ns. The alert must fire both times.
 t_alarm_starved() {
 	local seconds hook late
 	healthy
@@ -147,7 +148,8 @@ t_alarm_members() {
 }
 t "a node has another timeout, is removed, or is not added yet" t_alarm_members 4
 
-# Mock the mtime sample of node_exporter. The first scrape covers ten minutes, so it ends at 600 s.
+# Mock node_exporter's mtime of the metrics file, and keep it at 600 s. The first scrape stands for
+# the first ten minutes, so the file is fresh until then and grows stale afterwards.
 t_alarm_metrics_old() {
 	local file
 	file=$(grep -oP 'metrics --file \K\S+' "$TOP/tools/dist/systemd/raft-metrics.service")

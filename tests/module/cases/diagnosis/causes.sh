@@ -56,7 +56,8 @@ t_cause_no_leader() {
 }
 t "a firewall before the first leader; the diagnosis ends with the node" t_cause_no_leader
 
-# Node 2 learns that node 1 has entries, but only from messages that might be stale.
+# Node 2 has lost its log and cannot send, so it cannot verify that node 1's messages are recent.
+# Its status must still report that node 1 has entries.
 t_cause_survivor() {
 	causes_begin
 	raft_level g 1 2
@@ -109,14 +110,16 @@ t_cause_address() {
 	diagnosed "$leader" 3 'OTHER ADDRESS' "$says"
 	ctl "$leader" member address g 3=10.77.0.3:7000
 	healed
-	# Node 3 restarts on an unknown port, so the leader first mistakes it for a clone.
+	# Node 3 restarts and sends from an unexpected port. At first, the leader mistakes it for a
+	# second machine with the same node id.
 	raft_down g 3
 	ns 3 nft 'add table ip wall; add chain ip wall c { type filter hook output priority 0; }; add rule ip wall c udp sport set 7001'
 	ns 3 nft 'add chain ip wall d { type filter hook input priority 0; policy drop; }'
 	raft_conf g 3 -s 1M
 	raft_up g 3
 	diagnosed "$leader" 3 'OTHER ADDRESS' 'it sends from 10.77.0.3:7001'
-	# Behind NAT, another source address is no fault.
+	# Once node 3 receives again, its source port must not count as a fault: NAT also changes
+	# it.
 	ns 3 nft delete chain ip wall d
 	healed
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# log_path.sh - a log that is no longer at its path is reported, and no other log is.
+# log_path.sh - raftctl reports an open log file that was moved or deleted, without false alarms.
 # machine: um
 
 metric_is() { is "$(ctl 1 metrics | sed -n 's/^raft_log_moved{.*} //p')" "$1" "raft_log_moved $2"; }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# paths.sh - a blocked or lossy path shows while the group still works.
+# paths.sh - a blocked or lossy network path is reported even though the group still works.
 # machine: um
 
 missing_paths() { ctl 1 metrics | sed -n 's/^raft_peer_no_path.*peer="\(.*\)"} 1/\1/p' | xargs; }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# record.sh - a recording of the real module: raftctl record.
+# record.sh - tests raftctl record, which writes a running group's events to an HTML page.
 # machine: um
 
 t_record() {

@@ -4,13 +4,13 @@
 # sick_disk.sh - a dead, slow or full disk is reported, and a busy one is not.
 # machine: um
 
-# reload TARGET...: gives the device t1, of 16 MiB, another table.
+# reload TARGET...: switches the 16 MiB device t1 to this device-mapper target.
 reload() { dmsetup load t1 --table "0 32768 $*"; dmsetup resume --nolockfs t1; }
 repair() { reload linear "$(the_disk)" 0; }
-# Below 50 ms, dm-delay polls in a busy loop, which stops simulated time.
+# delay_writes MS: use at least 50 ms. Below that, dm-delay busy-polls, which stops simulated time.
 delay_writes() { reload delay "$(the_disk)" 0 0 "$(the_disk)" 0 "$1" "$(the_disk)" 0 0; }
 
-# on_t1 PATH LEADER [KEY=VALUE...]: a group of three, in which node 1 has its log at PATH.
+# on_t1 PATH LEADER [KEY=VALUE...]: starts three nodes led by LEADER, with node 1's log at PATH.
 on_t1() {
 	RAFT_LOG=$1 raft_conf g 3 "Snapshots=$TMP/snap%n" "${@:3}"
 	raft_up g 1
@@ -22,7 +22,7 @@ on_t1() {
 	scrape 1 2
 }
 
-# The first probe of an idle disk comes after ten minutes.
+# Raise the time limit, because the module first probes an idle disk after ten minutes.
 # shellcheck disable=SC2034 # lib.sh reads it
 TEST_LIMIT=2000
 

@@ -85,7 +85,8 @@ t_warn_read_back() {
 	with_learner Memory=1
 	lines kept 20 | propose g 1 -q
 	until_true window_moved 1 || fail "no entry has left the memory"
-	# The leader may already have read those entries ahead, for the learner.
+	# Corrupt a newer entry, because the leader may have prefetched the first ones for the
+	# learner.
 	lines later 20 | propose g 1 -q
 	sleep 2
 	spoil "$log" "$(offset_in later-2 "$log")"
