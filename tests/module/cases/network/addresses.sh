@@ -4,7 +4,8 @@
 # addresses.sh - the source addresses of datagrams, and ports that are temporarily in use.
 # machine: vm
 
-# Each node has a temporary address beside its own, which the kernel prefers for programs.
+# Each node also gets a temporary IPv6 address, which Linux prefers as the source address. The
+# module must still send from the configured address.
 t_temporary() {
 	local i
 	for i in 1 2 3; do
@@ -36,7 +37,8 @@ t_speaks_elsewhere() {
 }
 t "a member that has another address now: it is said, and can be set" t_speaks_elsewhere
 
-# Replies to its new address would keep the leader in office, although no proposal can reach it.
+# The leader's IP address changes, so forwarded proposals no longer reach it. Followers must not
+# reply to the new address, because the leader would then keep its quorum and never be replaced.
 t_leader_elsewhere() {
 	local other
 	cluster g 3
@@ -50,7 +52,8 @@ t_leader_elsewhere() {
 }
 t "a leader that has another address now is replaced" t_leader_elsewhere
 
-# If the node could win, each election would append an entry until the logs are full.
+# A node whose IP address has changed must not win elections. It could not stay leader, so elections
+# would repeat, and each would append an entry until the logs are full.
 t_candidate_elsewhere() {
 	local term
 	cluster g 2

@@ -5,7 +5,8 @@
 # machine: vm
 
 cipher_cluster() {
-	# User-mode Linux has no AES instructions, so only the build with hooks chooses AES-GCM there.
+	# User-mode Linux has no AES instructions. There, only the module's test build (with fault
+	# hooks) chooses AES-GCM.
 	[ "$LAB_GUEST" != um ] || [ -n "${TEST_FAULTS:-}" ] || skip "a module without fault hooks"
 	(umask 077; "$RAFT_TOOLS/raftctl" genkey >"$TMP/key")
 	RAFT_ET=4s cluster g "$1" "Keys=$TMP/key"
@@ -15,7 +16,7 @@ has_cipher() { ctl "$1" status g | grep -E "^  cipher +$2 with node .*$3" >/dev/
 # uses_cipher I CIPHER PEER: waits until node I uses CIPHER with PEER.
 uses_cipher() { until_true has_cipher "$@" || fail "not $2: $(ctl "$1" status g)"; }
 
-# Long bursts have datagrams that cross a page of the receive buffer.
+# The commands are large, so that some datagrams cross a page boundary in the receive buffer.
 t_cipher() {
 	local i
 	cipher_cluster 2
@@ -49,7 +50,8 @@ t_cipher_downgrade() {
 	uses_cipher "$leader" XChaCha20-Poly1305 $follower
 	uses_cipher "$leader" AES-256-GCM $((follower % 3 + 1))
 	is "$(raft_get g $follower keys_refused)" 0 "datagrams with a wrong key"
-	# The leader has offered AES-GCM, and must keep it even if keys change with aes_gcm=N.
+	# Change the leader's keys while aes_gcm=N. The leader has already offered AES-GCM to its
+	# peers, so it must keep supporting that cipher.
 	"$RAFT_TOOLS/raftctl" genkey >>"$TMP/key"
 	ctl "$leader" sync "$RAFT_DIR/g.conf"
 	restart_with_gcm $follower Y

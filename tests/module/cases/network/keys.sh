@@ -34,7 +34,7 @@ keys_up() {
 	raft_up g 1 2 3
 	leader=$(raft_wait_leader g 1 2 3)
 }
-# sends I J ID: the last datagram that node I got from node J used the key ID.
+# sends I J ID: succeeds if the last datagram that node I got from node J used the key with this ID.
 sends() { ctl "$1" show g | grep -qE "^  peer: id=$2 .* key=$3\$"; }
 # heard NAME I...: runs a read barrier, so that these nodes see the leader's current key.
 heard() { local i; for i in "${@:2}"; do ctl "$i" read "$1" >/dev/null; done; }
@@ -79,8 +79,8 @@ t_keys_none() {
 }
 t "a group without a key says so" t_keys_none
 
-# Enables a key, and then rotates it. In each round, one follower is down during a step, and
-# restarts with the new keys.
+# Enables a key under load, and then rotates it. During each of these two changes, one follower is
+# stopped midway, and restarts with the new keys.
 t_keys_change() {
 	local old new term off on k pid
 	keys_conf -s 64M
@@ -246,7 +246,7 @@ t_keys_join_taken() {
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
 	taken "$1"
-	# The quorum now depends on the member whose id was claimed.
+	# Stop the other follower, so that commits need the member whose id node 4 tried to use.
 	raft_down g "$2"
 	lines needed 5 | propose g "$leader" -q --timeout 10s
 	same_logs g "$leader" "$1"
@@ -262,8 +262,9 @@ keys_fourth_joins() {
 	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000
 }
 
-# Node 4's new log has a lower incarnation than the others have seen. The sleep outlasts the ten
-# election timeouts for which the leader still contacts a removed node, and would correct it.
+# Node 4 rejoins with a new log and its clock set back, so its incarnation (boot number) is lower
+# than its peers remember. The leader keeps contacting a removed node for ten election timeouts,
+# which would correct the incarnation early. The test sleeps until that period is over.
 t_keys_join_again() {
 	local KEYS_ET=300ms rc=0
 	keys_fourth_joins
@@ -283,8 +284,9 @@ t_keys_join_again() {
 }
 t "a node that was removed joins again with a new log, though its clock is behind" t_keys_join_again 4
 
-# Node 4 is removed while it is down, and campaigns with its clock a day ahead. Only the replay
-# window remembers that incarnation, which must not block a later join.
+# Node 4 is removed while it is down. It restarts with its clock a day ahead, and so campaigns with
+# a very high incarnation (boot number). Only the peers' replay protection remembers this number. It
+# must not keep node 4 from joining later with a lower number.
 t_keys_stranger_joins() {
 	local KEYS_ET=300ms rc=0
 	keys_fourth_joins
@@ -308,14 +310,14 @@ t "a node joins again, though it was heard with a later boot after its removal" 
 in_memory() { "$TOP/tests/module/progs/key_in_memory.py" "$TMP/key.a"; }
 t_keys_wiped() {
 	[ "$LAB_GUEST" = um ] || lacking vm "way to read all memory"
-	# The first KASAN report would also turn lockdep off for all later tests.
+	# Scanning memory would trigger a KASAN report, which turns lockdep off for all later tests.
 	! has_kasan || skip "KASAN forbids reading freed memory"
 	keys_conf
 	keys_up a
 	lines wiped 5 | propose g 1 -q
 	[ "$(in_memory)" -gt 0 ] || fail "the key of a group that runs is not found"
 	keys_step "1 2 3" a b
-	# An open file keeps the group's memory, but not its keys.
+	# An open file keeps the stopped group allocated. The keys must be wiped nevertheless.
 	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/module-machine" declare stay &
 	shows 1 state_machine yes
 	raft_down g 1 2 3

@@ -13,7 +13,8 @@ drop_merged() {
 }
 dropped_merged() { ns 1 nft list ruleset; ns 2 nft list ruleset; }
 
-# survives_filter BYTES: a follower proposes, so that the commands travel both ways.
+# survives_filter BYTES: commands of this size must commit, and both nodes must stop sending merged
+# packets. The follower proposes, so that each command crosses the filter in both directions.
 survives_filter() {
 	local before
 	for _ in 1 2 3 4 5 6; do propose_bytes "$1"; done

@@ -65,7 +65,8 @@ t_outsider_repeats() {
 		for other in $(others 3 $i); do outsider 4 play "$TMP/record.$other" "10.77.0.$i" 7000 >/dev/null; done
 	done
 	is "$(state 1 2 3)" "$before" "the group"
-	# A restart clears the replay window, but replayed datagrams are stale and change nothing.
+	# A restarted node forgets which datagrams it has seen. Replayed datagrams must still change
+	# nothing, because they date from before the restart.
 	i=$(others 3 "$leader")
 	i=${i%% *}
 	raft_down g "$i"

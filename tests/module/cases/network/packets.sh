@@ -26,8 +26,8 @@ each() {
 }
 each_reaches() { [ "$(each "$1")" -ge "$2" ]; }
 
-# A node sends the heartbeats of all its groups together, instead of one packet per heartbeat. The
-# sniffer counts both packets and datagrams, so the two numbers cover the same time.
+# A node packs the heartbeat datagrams of all its groups into shared UDP packets. The sniffer counts
+# both the packets and the datagrams in them, so that both counts cover the same period.
 t_packets() {
 	local pid before out
 	many_groups
@@ -68,7 +68,8 @@ forged() {
 	# shellcheck disable=SC2059 # the bytes are the format
 	ns 2 bash -c "printf '$(sed 's/../\\x&/g' <<<"$1")' >$TMP/forged; cat $TMP/forged >/dev/udp/10.77.0.1/7000"
 }
-# in_a_row BYTES HEX: like forged, but as packets of BYTES that arrive merged. 103 is UDP_SEGMENT.
+# in_a_row BYTES HEX: sends HEX from node 2 to node 1 as one GSO packet with segments of BYTES
+# bytes. Socket option 103 is UDP_SEGMENT.
 in_a_row() {
 	ns 2 /usr/bin/python3 -c 'import socket, sys
 s = socket.socket(type=socket.SOCK_DGRAM)
@@ -110,8 +111,8 @@ t_packets_forged() {
 }
 t "packets with datagrams that are not ours, damaged or cut off" t_packets_forged
 
-# A non-member's address may be spoofed, so replies could amplify traffic. Its 1 MiB messages must
-# not get reassembly memory either.
+# A node must not answer message fragments from a non-member, because replies to a spoofed address
+# could amplify traffic. Nor may the node allocate memory to reassemble those 1 MiB messages.
 t_packets_stranger() {
 	cluster g 3
 	bad=$(raft_get g 1 msgs_bad)
