@@ -14,8 +14,6 @@
 #include <linux/stddef.h>
 #include <linux/uaccess.h>
 
-#include "group/disk_health.h"
-#include "group/log_path.h"
 #include "group/raft_group.h"
 #include "lib/address.h"
 #include "lib/clock.h"

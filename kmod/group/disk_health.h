@@ -8,7 +8,6 @@
 #include <linux/types.h>
 #include <linux/workqueue.h>
 
-struct raft_group;
 struct raft_group_priv;
 struct raft_wal_stat;
 
@@ -32,6 +31,5 @@ void raft_disk_health_init(struct raft_disk_health *d);
 void raft_disk_health_start(struct raft_group_priv *p);
 void raft_disk_health_stop(struct raft_disk_health *d);
 void raft_disk_health_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
-u32 raft_disk_health_state(const struct raft_group *g);
 
 #endif /* _RAFT_GROUP_DISK_HEALTH_H */

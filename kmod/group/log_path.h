@@ -8,7 +8,6 @@
 #include <linux/types.h>
 
 struct file;
-struct raft_group;
 
 /**
  * struct raft_log_path - where the log was when its node started
@@ -23,6 +22,5 @@ struct raft_log_path {
 };
 
 void raft_log_path_init(struct raft_log_path *at, const struct file *log);
-bool raft_log_path_changed(struct raft_group *g);
 
 #endif /* _RAFT_GROUP_LOG_PATH_H */
