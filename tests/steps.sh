@@ -130,12 +130,14 @@ purity() { tests/purity.sh; }
 models() { ! needs models spin clang || tests/models/run.sh $(by_tier '' '' --long); }
 
 unit() {
-	local source name
+	local source name program
 	if have libsodium-dev; then make -s unit-tests; else make -s libc-unit-tests; fi
 	for source in tests/{unit,etcd,library}/*_test.c; do
 		name=$(basename "$source" .c)
 		[ -e "build/unit/$name" ] || needs "$name" libsodium-dev || continue
-		tap_include "$name" "build/unit/$name"
+		program=build/unit-plain/$name
+		[[ $TIER == quick && -e $program ]] || program=build/unit/$name
+		tap_include "$name" "$program"
 	done
 	tap_include uapi tests/uapi/header.sh
 }

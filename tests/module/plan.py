@@ -26,8 +26,7 @@ from typing import NamedTuple
 
 TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
-QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_rmmod_load", "t_down_wakes", "t_sigkill",
-            "t_jobs", "t_readers_share", "t_hold"}
+QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_down_wakes", "t_sigkill", "t_readers_share"}
 # It runs these although no mutant names them.
 QUICK_UM = {"t_window_live", "t_stress", "t_lead_trouble"}
 # These pass without fault hooks, but test more with them.
