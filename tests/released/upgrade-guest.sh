@@ -279,8 +279,9 @@ reinstall() {
 	ctl "$1" up --boot g
 }
 
-# Each version joins the other version's leader with that leader's token. Then each version restarts
-# from the files that the other wrote.
+# Node 2 (today's version) joins through leader 1 (released). Node 3 (released) then joins through
+# node 2, the new leader. Each uses a token that its leader issued. Finally nodes 1 and 2 swap
+# versions, so each version restarts from files that the other version wrote.
 t_created() {
 	local i
 	installed 1 released

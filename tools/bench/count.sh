@@ -59,7 +59,8 @@ strip -g -o $out/today.ko "$ko"
 toolchain="Linux $(modinfo -F vermagic "$ko" | cut -d' ' -f1), gcc $(gcc -dumpfullversion)"
 toolchain+=", $(getconf GNU_LIBC_VERSION), QEMU $(qemu-system-x86_64 --version | awk 'NR == 1 { print $4 }')"
 
-# A released module shows how much of a change is due to another toolchain.
+# Also measure the released module $1. Its source is fixed, so a difference from its recorded counts
+# shows how much the toolchain alone has changed the counts.
 add_released() {
 	local dir
 	has_version "$1" || { say "$1 is not counted: $NO_HISTORY"; return; }

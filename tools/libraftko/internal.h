@@ -178,10 +178,11 @@ struct rko_proposals {
  * @stuck_at: when the snapshot in progress counts as stuck, or 0
  * @done_fd: eventfd that raftko_saved() writes
  * @fd: the descriptor of @file
- * @refusals: how often the kernel was too busy for @file
+ * @refusals: how often the kernel refused @file with EBUSY, as none of its snapshot files was free
  * @lacking_room: the free disk space, in bytes, that was too small for the last save
- * @probe_at: until this time, a save needs more room than @lacking_room
- * @probe_ms: the length of the last pause until @probe_at, or 0
+ * @probe_at: end of the backoff after a save has filled the disk, or 0.  Until then, the save is
+ *	retried only if the free space clearly exceeds @lacking_room
+ * @probe_ms: length of that backoff, or 0.  It doubles, up to a limit, when the disk fills again
  * @later: the state machine is still writing @file
  * @has_header: @file begins with the library's header
  * @requested: raftko_snapshot() was called, or a failed snapshot must be retried

@@ -264,7 +264,8 @@ void raftko_close(struct raftko *r)
 	close(r->timer);
 	close(r->saving.done_fd);
 	/*
-	 * A child that was forked during an API call may have inconsistent lists, so it leaks them.
+	 * If this process was forked during an API call, its copies of the lists may be half
+	 * updated.  Freeing them could crash, so leak the memory on purpose.
 	 */
 	if (!inherited || !r->owner.thread)
 		free_memory(r);

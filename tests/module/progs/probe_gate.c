@@ -39,7 +39,11 @@ static void wrong_gates(int fd, const struct raft_ioc_gate *good, const struct r
 	CHECK(raft_ioc_gate(fd, &bad[10]) == -EADDRINUSE);
 }
 
-/* gate GROUP OTHER: run on the leader of both groups */
+/*
+ * gate GROUP OTHER: check that the gate ioctl rejects bad arguments and callers, and that OTHER can
+ * claim an address of GROUP's gate only after the descriptor that set up that gate is closed. Run
+ * it on a node that leads both groups.
+ */
 int probe_gate(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), other = attach(argv[1], O_RDWR);

@@ -209,7 +209,10 @@ static pid_t start_worker(void)
 	return pid;
 }
 
-/* The timer survives execve(), so death by SIGALRM is normal too. */
+/*
+ * A worker's ualarm() timer survives execve(), but its signal handler does not. So death by SIGALRM
+ * is normal, as is death by the supervisor's SIGKILL.
+ */
 static void reap(int flags)
 {
 	int status;

@@ -453,7 +453,10 @@ void json_text(struct buffer *b, struct bytes text)
 	buffer_add(b, "\"", 1);
 }
 
-/* libsodium's encoder runs in constant time, which is too slow for a large range. */
+/*
+ * Encode base64 by hand. libsodium's encoder avoids table lookups to resist timing attacks, which
+ * makes it too slow for the response to a large range request.
+ */
 static void base64_write(struct buffer *b, struct bytes from)
 {
 	const char *digits = base64_digits;

@@ -206,7 +206,10 @@ void query_begin(struct call *c, const struct query *query, bool serializable)
 		call_read(c);
 }
 
-/* Retries a read that backpressure has blocked: the client may have read its responses. */
+/*
+ * Retry a query that was put on hold because its stream was congested. The client may have consumed
+ * enough of the queued responses by now.
+ */
 void query_resume(struct stream *s)
 {
 	struct call *c = LIST_FIRST(&s->calls);

@@ -219,7 +219,10 @@ bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 	return true;
 }
 
-/* Like ctl_voters(), but the text includes the word "voters", so it can be used in a sentence. */
+/*
+ * Write a phrase such as "2 of 3 voters reachable, quorum 2" to @buf. Unlike the output of
+ * ctl_voters(), it includes the word "voters", so it can be used in a sentence.
+ */
 bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size)
 {
 	const struct raft_ioc_status *st = &snap->st;

@@ -2,8 +2,8 @@
 /*
  * enable.c - --enable and --disable: the saved options and the unit raft-lead@NAME.
  *
- * The unit is stopped before its file changes.  So it cleans up with the options that it ran with,
- * and repeating an interrupted command finishes the job.
+ * The unit is stopped before the file with the saved options changes.  So the unit cleans up with
+ * the options that it ran with, and repeating an interrupted command finishes the job.
  */
 #include "keeper.h"
 

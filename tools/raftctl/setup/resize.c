@@ -87,7 +87,10 @@ static int log_check(struct resize *r, bool *resized)
 	return err ? fail(r, err) : CTL_OK;
 }
 
-/* Check that LogSize can be updated. If it is already correct, the file may be read-only. */
+/*
+ * Check that LogSize can be updated in the group's configuration file. If LogSize already has the
+ * new value, no write is needed, so a read-only configuration file is accepted.
+ */
 static int conf_check(const struct resize *r)
 {
 	struct replacement trial;

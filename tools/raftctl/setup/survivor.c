@@ -3,8 +3,12 @@
  * survivor.c - extracts the equivalent of a backup from a stopped node's files.
  *
  * It chooses between log and snapshots as the kernel does at a start, but rejects any corruption,
- * and treats all entries as committed. Duplicate proposals are not marked on disk, so the core's
- * dedup tables detect them again. The kernel detects retries within a session when it applies them.
+ * and treats all entries as committed.
+ *
+ * The log can hold a proposal twice, and nothing on disk marks the duplicate. So the entries are
+ * replayed through the Raft core's dedup tables, and duplicates are left out. A command that a
+ * client retried within a session is different: if the sessions are restored too, the retry is
+ * copied, and the kernel detects it when it applies the new log.
  */
 #include "restore.h"
 

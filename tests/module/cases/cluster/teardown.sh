@@ -36,7 +36,8 @@ t_netns_all() {
 	load g 1 2 3
 	load h 1 2 3
 	sleep 1
-	# Processes pin a namespace, so its groups must stop when the last process exits.
+	# A namespace lives on while it has processes, so kill the proposers first (unload).
+	# Deleting the namespaces must then stop their groups, or the module stays in use.
 	unload
 	lab_net_down
 	raft_unload

@@ -183,7 +183,8 @@ t_badinput() {
 t "bad input to every ioctl" t_badinput
 
 # The module must announce its feature bits, because raftctl silently skips a feature whose bit is
-# missing. FAULTS depends on the build options, and CONFINED on the device that was opened.
+# missing. The test exempts two bits: FAULTS depends on the build options, and CONFINED depends on
+# which device was opened.
 t_features() {
 	local name bit announced
 	announced=$(ns 1 "$RAFT_TOOLS/raftctl" --version | grep -oP 'features \K0x\w+')
