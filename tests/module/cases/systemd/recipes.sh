@@ -25,7 +25,7 @@ t_recipe_target() {
 	echo 'Heartbeat = 70ms' >>"$TMP/node1/etc/demo.conf"
 	follow 1 operate/tuning 'systemctl reload'
 	ctl 1 showconf demo | grep 'Heartbeat = 70ms'
-	follow 1 operate/membership 'systemctl disable'
+	follow 1 operate/install 'systemctl disable'
 	at 1 'systemctl restart raft.target'
 	refused 4 . ctl 1 status demo
 	follow 1 operate/start-stop 'systemctl enable'
