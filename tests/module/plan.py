@@ -28,7 +28,7 @@ TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
 QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_down_wakes", "t_sigkill", "t_readers_share"}
 # It runs these although no mutant names them.
-QUICK_UM = {"t_window_live", "t_stress", "t_lead_trouble"}
+QUICK_UM = {"t_window_live", "t_stress", "t_elect", "t_readme", "t_etcd", "t_total_c"}
 # These pass without fault hooks, but test more with them.
 OPTIONAL_HOOKS = {"t_gate", "t_lead_trouble"}
 
@@ -107,18 +107,13 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
     finders, edited = mutant_finders(), edited_files()
 
     def machine_of(case: Case) -> str | None:
-        simulated = [c for c in cases if c.file == case.file and c.clock() == "sim"]
         if case.name in finders | QUICK_UM:
             return case.clock()
         if case.declared == "long":
             return None
         if case.among(QUICK_VM):
             return "vm"
-        if case.file in edited:
-            return full_machine(case)
-        if any(c.name in finders for c in simulated):
-            return None
-        return "sim" if case in simulated[:1] else None
+        return full_machine(case) if case.file in edited else None
 
     return [case for case in cases if machine_of(case) == machine]
 
