@@ -37,7 +37,7 @@ t "a leader whose compaction hangs gives way, says why, and returns afterwards" 
 t_hung_service_log() {
 	hung_leader
 	until shows_now 1 full yes; do
-		seq -f 'lead here node=%0140g' 150 | propose g 1 -q --batch 50
+		seq -f 'lead here node=%0140g' 150 | propose g 1 -q --batch 50 || :
 		sleep 0.1
 	done
 	sleep 30
