@@ -32,9 +32,11 @@ reads() {
 accepts "each source file of the product and the lab is an input of every part" \
 	reads '(kmod|uapi|tools|examples)/.*\.([ch]|py|sh|html|service|rules|yml|config|patch)|Kbuild|Makefile|.*\.mk' '*'
 accepts "so are the runners and the shared test programs" \
-	reads 'tests/([^/]*\.(sh|py)|(runner|golden|library|lincheck|mutants|module/progs)/.*|module/[^/]*|(tools|drill|etcd)/.*\.c)' '*'
+	reads 'tests/([^/]*\.(sh|py)|(runner|golden|library|lincheck|module/progs)/.*|mutants/[^/]*\.(txt|py|[ch])|module/[^/]*|(tools|drill|etcd)/.*\.c)' '*'
 accepts "a file of cases" reads tests/module/cases/cluster/basics.sh '*:cluster.basics' 'sanitizers:*' 'harness:*'
 accepts "the manual" reads 'Documentation/.*\.rst' '*:raftctl.guide' '*:systemd.recipes' '*:clients.etcd' 'old-tests:*'
+accepts "a list of mutants" reads tests/mutants/tools/raftctl/setup.txt tool-mutants:raftctl.setup 'cases-sim:raftctl.guards'
+rejects "one list of mutants is no input of another" '' reads tests/mutants/tools/etcd.txt tool-mutants:lib
 rejects "a file of cases is no input of the models" '' reads tests/module/cases/cluster/basics.sh 'models:*'
 rejects "the manual is no input of the drill" '' reads Documentation/index.rst 'drill:*'
 
@@ -91,6 +93,7 @@ readers() {
 		case $area in
 		docs) pattern='Documentation(?!=)|README\.md' ;;
 		cases | suites) pattern="module/$area" ;;
+		mutants) pattern='tests/mutants/tools' ;;
 		unit) pattern='tests/(fuzz|uapi)|build/unit' ;;
 		tools) pattern='tests/tools(?!/lib\.sh)' ;;
 		*) pattern="tests/$area(?!/versions\.sh)" ;;

@@ -53,3 +53,12 @@ case_files_of() {
 	tool-mutants) mutants_of "$2" | grep -owE 't_\w+' | files_of_cases ;;
 	esac
 }
+
+# mutant_files_of STEP [PART]: prints the files of the programs' mutants on which this part depends.
+# A file of cases depends on each list that names one of its cases, which then also runs with hooks.
+mutant_files_of() {
+	case $1 in
+	cases-*) grep -oE '^t_\w+' "tests/module/cases/$2.sh" | grep -rlwF -f /dev/stdin tests/mutants/tools ;;
+	tool-mutants) printf '%s\n' tests/mutants/tools{.sh,"/$2.txt"} ;;
+	esac
+}

@@ -13,6 +13,7 @@ declare -A AREAS=(
 	[etcd]='tests/etcd/.*\.(py|sh|json)'
 	[harness]='tests/harness/.*'
 	[models]='tests/models/.*'
+	[mutants]='tests/mutants/tools(\.sh|/.*)'
 	[ports]='tests/ports/.*'
 	[released]='tests/released/(?!versions\.sh|build\.mk).*'
 	[scenarios]='tests/scenarios/.*\.(scn|txt)'
@@ -53,6 +54,7 @@ inputs_of() {
 	else
 		for area in "${!AREAS[@]}"; do [[ ,$reads, == *,$area,* ]] || unread+="|${AREAS[$area]}"; done
 	fi
+	mapfile -t -O ${#own[@]} own < <(mutant_files_of "${@:2}")
 	local IFS='|'
 	grep -vP "^\w+  (?!(${own[*]})$)($unread)$"
 }
