@@ -186,3 +186,22 @@ t_unit_slow_stop() {
 	unit_is 1 inactive raft-lead@demo
 }
 t "a slow stop gets the time that its unit allows" t_unit_slow_stop 1
+
+t_unit_hook_before_remote_fs() {
+	local unit units=(raft-lead@demo raft-leader@demo.target)
+	demo 1
+	at 1 'raftctl lead demo --enable -- /bin/sleep infinity; systemctl stop raft@demo'
+	unit_file 1 networking.service '[Unit]' Before=network-online.target "${ONESHOT[@]}" 'ExecStart=raftctl up --all'
+	unit_file 1 nfs.service '[Unit]' {After,Wants}=networking.service "${ONESHOT[@]}" \
+		"ExecStart=sh -c 'until [ -e /run/mounted ]; do sleep 1; done'"
+	unit_file 1 remote-fs.target '[Unit]' {After,Wants}=nfs.service
+	unit_file 1 raft-backup@demo.service.d/own.conf '[Service]' Environment=DIRECTORY=/run/backups
+	at 1 "systemctl start --no-block remote-fs.target raft@demo raft-backup@demo ${units[*]}"
+	unit_gets 1 activating nfs
+	at 1 'raftctl read demo; sleep 5'
+	for unit in "${units[@]}"; do unit_is 1 inactive "$unit"; done
+	at 1 '[ ! -e /run/backups ]; touch /run/mounted'
+	for unit in "${units[@]}"; do unit_gets 1 active "$unit"; done
+	until_true systemd_on 1 'ls /run/backups/*.backup'
+}
+t "services and backups wait for remote file systems, although a hook has started the node" t_unit_hook_before_remote_fs 1
