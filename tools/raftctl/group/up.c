@@ -153,6 +153,15 @@ static int log_open(const struct raft_conf *conf, const char *path,
 	return CTL_OK;
 }
 
+/* Does NAME.place describe this run of the node?  A start writes the copy in /etc/raft last. */
+static bool start_is_noted(const struct raft_conf *conf, const struct raft_ioc_status *st)
+{
+	struct ctl_place place;
+
+	return ctl_place_read_etc(conf->name, &place) && ctl_place_is_of(&place, conf) &&
+	       place.incarnation == st->incarnation;
+}
+
 /* A group of this name already runs.  Check that it matches @conf and that @opt allows this. */
 static int running(int fd, const struct raft_conf *conf, const char *log,
 		   const struct ctl_up_options *opt)
@@ -162,6 +171,9 @@ static int running(int fd, const struct raft_conf *conf, const char *log,
 
 	if ((!is_wanted && !opt->named) || raft_ioc_status(fd, &st, NULL) ||
 	    st.group_id != conf->group_id || st.node_id != conf->node)
+		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
+	/* Refuse without touching the log's disk, which may hang. */
+	if (!is_wanted && start_is_noted(conf, &st))
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
 	/*
 	 * Load the address overrides and write NAME.place, in case the raftctl that started the

@@ -259,3 +259,13 @@ t_log_noted_late() {
 	refused 1 'is the file system mounted' boot 1
 }
 t "repeating a killed up notes the log, so that a boot misses it" t_log_noted_late 1
+
+t_log_noted_once() {
+	local before
+	create --force
+	before=$(stat -c '%i %z' "$TMP"/node1/*/g.place)
+	sleep 1
+	refused 1 'runs here already' on 1 up g
+	is "$(stat -c '%i %z' "$TMP"/node1/*/g.place)" "$before" "the inodes and ctimes of the notes"
+}
+t "up on a running node rewrites no current note, because the disk may hang" t_log_noted_once 1
