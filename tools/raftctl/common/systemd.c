@@ -174,12 +174,12 @@ bool ctl_unit_is_enabled(const char *name)
 	return true;
 }
 
-/* Return the units that a start of raft@NAME pulls in.  Each name is followed by a space. */
-char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
+/* Return the units that these @properties of raft@NAME list, separated by spaces. */
+static char *units_list(const char *name, const char *properties, char text[CTL_SYSTEMCTL_TEXT])
 {
 	char unit[NAME_MAX], *to = text;
 
-	unit_show(unit_name("raft", name, unit), "Requires,Wants", text);
+	unit_show(unit_name("raft", name, unit), properties, text);
 	/* Undo the quoting that systemctl applies to a unit name with a backslash. */
 	for (const char *from = text; *from; from++) {
 		if (from[0] == '\\' && from[1] == '\\')
@@ -189,6 +189,24 @@ char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
 	}
 	*to = '\0';
 	return text;
+}
+
+/* Return the units that a start of raft@NAME pulls in.  Each name is followed by a space. */
+char *ctl_unit_dependencies(const char *name, char text[CTL_SYSTEMCTL_TEXT])
+{
+	return units_list(name, "Requires,Wants,BindsTo", text);
+}
+
+/* Does a drop-in bind raft@NAME to a unit that is not active, such as a VPN? */
+static bool is_bound_to_inactive(const char *name)
+{
+	char text[CTL_SYSTEMCTL_TEXT], *rest = units_list(name, "BindsTo", text);
+	const char *args[4] = { "is-active", "--" };
+
+	while ((args[2] = strsep(&rest, " ")))
+		if (strchr(args[2], '.') && !systemctl(args, QUERY_S, -1))
+			return true;
+	return false;
 }
 
 /*
@@ -238,14 +256,19 @@ void ctl_unit_start(const char *name)
 	char unit[NAME_MAX], marker[PATH_MAX];
 	const char *is_active[3] = { "is-active", unit_name("raft", name, unit), NULL };
 	const char *start[4] = { "start", unit, "--job-mode=ignore-dependencies", NULL };
+	const char *queue[4] = { "start", unit, "--no-block", NULL };
+	bool in_maintenance, must_queue;
 
 	if (!ctl_systemd_runs() || runs_in(unit) || systemctl(is_active, QUERY_S, -1))
 		return;
 	snprintf(marker, sizeof(marker), CTL_MAINTENANCE, name);
-	if (!systemctl(start, ADOPT_S, -1))
+	in_maintenance = !access(marker, F_OK);
+	/* systemd enforces BindsTo= in any job mode, and would fail the job or stop the node. */
+	must_queue = !in_maintenance && is_bound_to_inactive(name);
+	if (!systemctl(must_queue ? queue : start, ADOPT_S, -1))
 		ctl_warn("%s: the node runs, but systemctl start %s failed: run it again after fixing the cause",
 			 name, unit);
-	else if (access(marker, F_OK))
+	else if (!in_maintenance && !must_queue)
 		dependencies_start(name);
 }
 

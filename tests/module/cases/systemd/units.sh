@@ -205,3 +205,21 @@ t_unit_hook_before_remote_fs() {
 	until_true systemd_on 1 'ls /run/backups/*.backup'
 }
 t "services and backups wait for remote file systems, although a hook has started the node" t_unit_hook_before_remote_fs 1
+
+t_unit_bound() {
+	local order
+	demo 1
+	unit_file 1 vpn.service "${ONESHOT[@]}" 'ExecStart=sleep 1'
+	for order in '' After=vpn.service; do
+		unit_file 1 raft@demo.service.d/own.conf '[Unit]' BindsTo=vpn.service "$order"
+		at 1 'systemctl stop raft@demo vpn; raftctl up demo'
+		unit_gets 1 active vpn
+		unit_gets 1 active raft@demo
+		ctl 1 read demo
+	done
+	# A hook of the VPN must not wait for the VPN.
+	unit_file 1 vpn.service "${ONESHOT[@]}" 'ExecStart=raftctl up demo'
+	at 1 'systemctl stop raft@demo vpn; systemctl start raft@demo'
+	! journal 1 | grep 'gave up' || fail "the hook has waited for its own unit"
+}
+t "up activates a unit that is bound to an inactive one" t_unit_bound 1
