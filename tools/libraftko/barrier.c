@@ -38,6 +38,13 @@ static void read_ended(struct raftko *r, const struct rko_job *job, int asked)
 	}
 }
 
+/* At a thread limit, additional barrier threads would keep snapshots and sessions from starting. */
+static void release_thread(struct rko_job *job)
+{
+	rko_job_free(job);
+	*job = (struct rko_job){};
+}
+
 static void confirm(struct raftko *r, struct rko_job *jobs, int n_jobs, int waiting, int asked,
 		    uint32_t flags)
 {
@@ -54,6 +61,8 @@ static void confirm(struct raftko *r, struct rko_job *jobs, int n_jobs, int wait
 			read_ended(r, job, asked);
 		if (job->request)
 			newest_running = MAX(newest_running, job->serial);
+		else if (r->lacks_threads && job != jobs)
+			release_thread(job);
 		else if (!idle)
 			idle = job;
 	}

@@ -304,6 +304,7 @@ struct rko_call {
  * @buffer: RKO_BUFFER bytes, for entries that are packed or compared, and snapshots
  * @spare: a stack of ended requests, for reuse
  * @read_serial: the serial number of the last RAFT_IOC_READ call for barriers
+ * @lacks_threads: a worker thread has failed to start, so barriers no longer overlap
  * @result_stream: the stream that the apply callback writes to; the bytes go to @result
  * @replay_end: the last index of the log at the start; 0 after raftko_resume() or the first commit
  */
@@ -335,6 +336,7 @@ struct raftko {
 	size_t spare_bytes;
 	struct rko_job jobs[RKO_JOBS];
 	uint64_t read_serial;
+	bool lacks_threads;
 	struct rko_proposals proposals;
 	struct rko_saving saving;
 	struct rko_results results;

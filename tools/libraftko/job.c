@@ -72,6 +72,7 @@ static int worker_create(struct raftko *r, struct rko_job *job)
 	if (w->dev >= 0 && w->wake >= 0)
 		error = -pthread_create(&w->thread, NULL, worker_main, w);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	r->lacks_threads |= !!error;
 	if (error)
 		worker_free(w);
 	else

@@ -220,3 +220,29 @@ t_library_restore_retried() {
 	END
 }
 t "library: a restore says why it strips a session that only a retry kept open" t_library_restore_retried
+
+# The limit allows the main thread, one thread for barriers and one for snapshots.
+t_library_thread_limit() {
+	use_python_package
+	cluster g 3
+	modprobe sch_netem 2>/dev/null || :
+	tc -n labbr qdisc add dev "v$leader" root netem delay 20ms
+	# RLIMIT_NPROC applies neither to root nor to a process with one of these capabilities.
+	ns "$leader" setpriv --bounding-set -sys_admin,-sys_resource /usr/bin/python3 - <<-'END'
+		import asyncio, os, raftko, resource
+		from total import Total
+		os.setresuid(4321, 0, 0)
+		resource.setrlimit(resource.RLIMIT_NPROC, (3, 3))
+		async def read(node, delay):
+		    await asyncio.sleep(delay)
+		    await node.barrier()
+		async def main(readers):
+		    async with raftko.Node(Total(), "total", "g") as node:
+		        await node.propose(b"1")
+		        await asyncio.gather(*(read(node, i * 0.004) for i in range(readers)))
+		        await node.snapshot(timeout=30)
+		        await node.barrier()
+		for readers in 2, 20: asyncio.run(main(readers))
+	END
+}
+t "library: at a thread limit, overlapping barriers leave a thread for snapshots" t_library_thread_limit
