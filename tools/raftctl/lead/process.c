@@ -123,12 +123,17 @@ void lead_process_set_token(const struct lead *l)
 }
 
 /*
- * In a child: run @command in a shell.  Returns only on failure.  The text travels in the
- * environment, because "pgrep -f" or "pkill -f" would find its pattern in the shell's arguments.
+ * In a child: run @command in a shell.  Returns only on failure.
+ *
+ * "pgrep -f" or "pkill -f" would find its pattern in the shell's arguments, so such a command is
+ * passed in the environment.  Other commands are not, because eval keeps bash from replacing itself
+ * with the command, and the keeper would then not notice a check that cannot be killed.
  */
 void lead_process_exec_shell(const char *command)
 {
-	if (!setenv("_RK", command, 1))
+	if (!strstr(command, "pgrep") && !strstr(command, "pkill"))
+		execl("/bin/sh", "sh", "-c", command, NULL);
+	else if (!setenv("_RK", command, 1))
 		execl("/bin/sh", "sh", "-c", "eval \"unset _RK; $_RK\"", NULL);
 }
 

@@ -45,3 +45,21 @@ t_pgrep_warning() {
 	grep 'also matches' "$TMP/said" || fail "no warning for a pattern that matches the group's name"
 }
 t "a pattern that matches the keeper's own arguments gets a warning, and no other does" t_pgrep_warning 1
+
+# As on RHEL, /bin/sh is bash, which replaces itself with a simple command.
+t_check_on_hung_disk() {
+	rm -rf /run/raft
+	cluster g 1
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	ns 1 unshare -m bash -c 'mount --bind /bin/bash /bin/sh && exec "$@"' - "$RAFT_TOOLS/raftctl" lead g \
+		--stop 1s --post-up true --check 'dd if=/dev/mapper/db count=1 bs=4k iflag=direct status=none' &
+	reports 1 running
+	dmsetup suspend --noflush --nolockfs db
+	sleep 20
+	reports 1 degraded
+	is "$(pgrep -cx dd)" 1 "the number of hung checks"
+	dmsetup resume db
+	reports 1 running
+}
+t "a simple check that cannot be killed is not started again" t_check_on_hung_disk 1
