@@ -31,7 +31,7 @@
 #include "lib/thread.h"
 #include "internal.h"
 
-#define LINGER_ITEMS	64		/* the most commands of one call, or of a default message */
+#define LINGER_ITEMS	128		/* two default messages alternate without waiting */
 #define LINGER_BYTES	(256 * 1024)	/* a larger write is limited by the disk's bandwidth */
 #define LINGER_MIN_US	20		/* a shorter wait is not worth a timer */
 #define LINGER_MAX_US	125

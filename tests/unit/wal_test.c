@@ -356,13 +356,14 @@ static void test_linger(void)
 
 	begin(4096);
 	ok(!log_open(), "a log with many writers");
-	ok(!lingers_for(&last, 100) && !lingers_for(&last, 64), "a fast disk never waits for more");
+	ok(!lingers_for(&last, 129) && !lingers_for(&last, 64), "a fast disk never waits for more");
 	disk.during = one_ms;
 	ok(!lingers_for(&last, 64) && !lingers_for(&last, 64), "nor do the batches of one writer");
-	ok(!lingers_for(&last, 100) && lingers_for(&last, 100) == 1000 / 16, "a crowd does");
+	ok(!lingers_for(&last, 128) && !lingers_for(&last, 128), "nor do two full messages");
+	ok(!lingers_for(&last, 129) && lingers_for(&last, 129) == 1000 / 16, "a crowd does");
 	ok(!lingers_for(&last, 1), "a lone entry after the crowd does not");
 	disk.during = slowly;
-	ok(!lingers_for(&last, 100) && lingers_for(&last, 100) == 125, "the wait has a limit");
+	ok(!lingers_for(&last, 129) && lingers_for(&last, 129) == 125, "the wait has a limit");
 	raft_wal_close(wal, NULL);
 	end();
 }
