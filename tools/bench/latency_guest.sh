@@ -184,6 +184,7 @@ run_load() {
 	loss-*) under_loss "${1#*-}" ;;
 	sick-*) beside_sick_node "${1#*-}" "${@:2}" ;;
 	shared-alone) writers 1 ;;
+	shared-bulk-log | shared-bulk-backup) beside_raftctl "${1##*-}" ;;
 	shared-bulk*) beside_bulk_writer ;;
 	shared-*) IFS=- read -ra words <<<"$1" && beside_writers "${words[@]:1}" ;;
 	*) die "no such load: $1" ;;

@@ -49,11 +49,29 @@ beside_writers() {
 	return $status
 }
 
-# The bulk write lasts longer than the five seconds for which mq-deadline may postpone another write.
-beside_bulk_writer() {
+# beside_command SECONDS COMMAND...: proposes for that time, and counts the elections.
+beside_command() {
 	local term result
 	term=$(ko_term)
-	dd if=/dev/zero of="/lab/$leader/bulk" bs=1M count=800 conv=fsync status=none &
-	result=$(on "$leader" propose -t 64 -r 50 -T 7) && wait $! &&
+	"${@:2}" >/dev/null &
+	result=$(on "$leader" propose -t 64 -r 50 -T "$1") && wait $! &&
 		echo "{\"elections\":$(($(ko_term) - term)),${result#\{}"
+}
+
+# The bulk write lasts longer than the five seconds for which mq-deadline may postpone another write.
+beside_bulk_writer() {
+	beside_command 7 dd if=/dev/zero of="/lab/$leader/bulk" bs=1M count=800 conv=fsync status=none
+}
+
+# beside_raftctl log|backup: raftctl writes 64 MiB, which takes over three seconds at 20 MB/s.
+beside_raftctl() {
+	disks "$durable" 0 20
+	if [ "$1" = log ]; then
+		RAFT_LOG=/lab/%n/new.log raft_conf new 3 -s 64M
+		beside_command 4 raft_up new "$leader" && ctl "$leader" down new --no-transfer
+	else
+		truncate -s 64M /run/sparse && on "$leader" propose -n 1 >/dev/null &&
+			ctl "$leader" snapshot g --file /run/sparse --index "$(raft_get g "$leader" applied)" >/dev/null &&
+			beside_command 4 ctl "$leader" backup g "/lab/$leader/backup"
+	fi
 }

@@ -127,6 +127,8 @@ LOADS = {
     **neighbour("fsync", 2),
     "shared-bulk": only_on("lan", "elections beside a bulk writer", 0, ("ko",), "elections"),
     "shared-bulk-realtime": only_on("lan", "the same with realtime_io", 0, ("ko",), "elections"),
+    "shared-bulk-log": only_on("lan", "elections beside a new log", 0, ("ko",), "elections"),
+    "shared-bulk-backup": only_on("lan", "elections beside a backup", 0, ("ko",), "elections"),
 }
 
 # etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.

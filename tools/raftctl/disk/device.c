@@ -63,7 +63,7 @@ int log_erase(const struct raft_logfile *log, u64 group_id)
 		if (!err && end == len && fsync(log->fd))
 			err = -errno;
 		if (!err && memcmp(buf, zeros, len))
-			err = raft_pwrite(log->fd, end - len, zeros, len);
+			err = writeback_pwrite(log->fd, end - len, zeros, len);
 	}
 	progress_finish();
 	return err ?: fsync(log->fd) ? -errno : 0;

@@ -45,6 +45,13 @@ bool raft_logfile_is_slot(int fd);
 int raft_logfile_dir_make(const char *path);
 int raft_logfile_dir_sync(const char *path);
 
+/* writeback.c - these return 0 or a negative errno. Durability still needs fsync(). */
+
+/* Like raft_pwrite(), for consecutive parts of a large file. Waits for the disk every few MiB. */
+int writeback_pwrite(int fd, uint64_t pos, const void *buf, size_t len);
+/* Write back a file of @size bytes that is already in the page cache. */
+int writeback_file(int fd, uint64_t size);
+
 /* device.c */
 #define DEVICE_ERASE	"blkdiscard --zeroout %s"
 

@@ -140,7 +140,7 @@ static int flush(struct log_writer *w)
 	if (is_interrupted())
 		return -EINTR;
 	memset(w->buf + w->len, 0, bytes - w->len);
-	err = raft_pwrite(w->file.fd, w->pos, w->buf, bytes);
+	err = writeback_pwrite(w->file.fd, w->pos, w->buf, bytes);
 	w->pos += bytes;
 	w->len = 0;
 	return err;
@@ -265,7 +265,7 @@ int snapshot_file_write(int fd, u64 offset, const void *data, size_t len)
 		return -EINTR;
 	if (!*p && !memcmp(p, p + 1, len - 1))
 		return 0;
-	return raft_pwrite(fd, RAFT_SNAPSHOT_HEAD_BYTES + offset, data, len);
+	return writeback_pwrite(fd, RAFT_SNAPSHOT_HEAD_BYTES + offset, data, len);
 }
 
 int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,

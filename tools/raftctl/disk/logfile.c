@@ -130,7 +130,7 @@ static int file_fill(int fd, uint64_t size)
 	progress_start("allocating the log", PROGRESS_BYTES);
 	for (uint64_t pos = 0; !ret && pos < size; pos += CHUNK) {
 		progress_update(pos, size);
-		ret = raft_pwrite(fd, pos, zeros, size - pos < CHUNK ? size - pos : CHUNK);
+		ret = writeback_pwrite(fd, pos, zeros, size - pos < CHUNK ? size - pos : CHUNK);
 	}
 	free(zeros);
 	if (!ret && fsync(fd))

@@ -125,13 +125,22 @@ static int commit_beside_old(struct output *out)
 static int commit(struct output *out)
 {
 	struct stat st;
+	int err;
 
 	progress_start("waiting for the disk", PROGRESS_BYTES);
 	progress_update(0, 0);
+	if (fstat(out->fd, &st))
+		return -errno;
+	if (!S_ISREG(st.st_mode))
+		return 0;
+	/* Waiting for the disk during the copy would let compaction overtake a backup. */
+	err = writeback_file(out->fd, st.st_size);
+	if (err)
+		return err;
 	if (out->is_file)
 		return out->keep_old ? commit_beside_old(out) : replace_commit(&file);
 	/* Sync stdout too, if it is redirected to a regular file. */
-	return fstat(out->fd, &st) || (S_ISREG(st.st_mode) && fsync(out->fd)) ? -errno : 0;
+	return fsync(out->fd) ? -errno : 0;
 }
 
 int output_close(struct output *out, int code)
