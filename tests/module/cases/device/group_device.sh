@@ -170,3 +170,15 @@ t_device_allow() {
 	is "$(host_log demo), $(host_log other)" "x, " "the logs"
 }
 t "the manual's DeviceAllow= confines a service of root to one group" t_device_allow 1
+
+t_device_late_rule() {
+	systemd_boot 1
+	at 1 'getent group app || groupadd --system app; systemctl start udev'
+	host_up demo other
+	at 1 'udevadm settle'
+	security_line SUBSYSTEM | at 1 'cat >/etc/udev/rules.d/61-demo.rules'
+	at 1 "$(security_line udevadm)"
+	at 1 'udevadm settle'
+	is "$(stat -c '%G %a' /dev/raft-{demo,other}/log | xargs)" "app 660 root 600" "the devices"
+}
+t "the manual's udev recipe grants a group that already runs" t_device_late_rule 1
