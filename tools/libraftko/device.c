@@ -38,6 +38,22 @@ static const struct rko_log device_log = {
 	.blocks = true,
 };
 
+/* Point to the group's device, because access to /dev/raft would grant every group. */
+static int access_denied(struct raftko *r, const char *group)
+{
+	const char *reason = strerror(EACCES);
+	char path[64];
+
+	if (!group || !*group)
+		return rko_fail(r, -EACCES,
+				"/dev/raft: %s; name the group, and have root grant you /dev/raft-NAME/log",
+				reason);
+	snprintf(path, sizeof(path), "/dev/raft-%.40s/log", group);
+	if (access(path, F_OK) && errno == ENOENT)
+		return rko_fail(r, -EACCES, "/dev/raft: %s; %s does not exist", reason, path);
+	return rko_fail(r, -EACCES, "/dev/raft: %s; have root grant you %s", reason, path);
+}
+
 static int open_failed(struct raftko *r, int error)
 {
 	const char *hint = rko_device_hint(error);
@@ -46,8 +62,6 @@ static int open_failed(struct raftko *r, int error)
 		return rko_fail(r, error, "%s", hint);
 	if (error == -ENOENT || error == -ENODEV)
 		hint = "; the module is not loaded: modprobe raft";
-	if (error == -EACCES)
-		hint = "; see the permissions in raft(4)";
 	return rko_fail(r, error, "/dev/raft: %s%s", strerror(-error), hint ?: "");
 }
 
@@ -69,6 +83,8 @@ static int open_device(struct raftko *r, const char *group)
 	int fd = rko_device_open(group, O_RDWR | O_NONBLOCK);
 
 	r->log = &device_log;
+	if (fd == -EACCES)
+		return access_denied(r, group);
 	if (fd < 0)
 		return open_failed(r, fd);
 	r->dev = fd;

@@ -182,3 +182,13 @@ t_device_late_rule() {
 	is "$(stat -c '%G %a' /dev/raft-{demo,other}/log | xargs)" "app 660 root 600" "the devices"
 }
 t "the manual's udev recipe grants a group that already runs" t_device_late_rule 1
+
+t_device_denied() {
+	host_up a
+	cp "$RAFT_TOOLS"/{example-total,libraftko.so.0} "$TMP"
+	refused 1 'grant you /dev/raft-a/log' as_nobody "$TMP/example-total" a
+	chown 65534 /dev/raft-a/log
+	refused 1 '/dev/raft-typo/log does not exist' as_nobody "$TMP/example-total" typo
+	refused 1 'name the group' as_nobody "$TMP/example-total"
+}
+t "libraftko tells a missing permission from a wrong or missing group name" t_device_denied 1
