@@ -194,12 +194,18 @@ int main(int argc, char **argv)
 	};
 	struct raft_ioc_applied progress = { .size = sizeof(progress) };
 	struct pollfd p = { .events = POLLIN | POLLPRI };
+	char path[64] = "/dev/raft";
 
 	if (argc > 1 && !memccpy(attach.name, argv[1], '\0', sizeof(attach.name)))
 		errx(2, "%s is too long for the name of a group", argv[1]);
-	dev = open("/dev/raft", O_RDWR | O_NONBLOCK);
+	dev = open(path, O_RDWR | O_NONBLOCK);
+	/* This user may have been granted only the group's own device. */
+	if (dev < 0 && argc > 1) {
+		snprintf(path, sizeof(path), "/dev/raft-%s/log", attach.name);
+		dev = open(path, O_RDWR | O_NONBLOCK);
+	}
 	if (dev < 0 || ioctl(dev, RAFT_IOC_ATTACH, &attach))
-		err(1, errno == ENOTEMPTY ? "RetainEntries or RetainBytes is set" : "/dev/raft");
+		err(1, "%s", errno == ENOTEMPTY ? "RetainEntries or RetainBytes is set" : path);
 	for (p.fd = dev; poll(&p, 1, 1000) >= 0;) {
 		bool caught_up = read_records();
 

@@ -192,3 +192,13 @@ t_device_denied() {
 	refused 1 'name the group' as_nobody "$TMP/example-total"
 }
 t "libraftko tells a missing permission from a wrong or missing group name" t_device_denied 1
+
+t_device_ioctl_example() {
+	host_up a b
+	cp "$RAFT_TOOLS/example-total_ioctl" "$TMP"
+	chown 65534 /dev/raft-a/log
+	as_nobody "$TMP/example-total_ioctl" a &
+	is "$(host_ctl propose -g a --result 5)" 5 "the result"
+	refused 1 '/dev/raft-b/log: Permission denied' as_nobody "$TMP/example-total_ioctl" b
+}
+t "examples/total_ioctl.c needs only its group's device" t_device_ioctl_example 1
