@@ -55,15 +55,19 @@ static int position_of(const struct raft_link *link, u32 id)
 	return m ? m - c->m : -1;
 }
 
-/* The followers must not count on a stalled member, so it is left out of the list. */
-static u16 stalled_members(const struct raft_link *link)
+/* The followers must not count on a member that cannot store entries, so the list omits it. */
+static u16 unusable_members(struct raft_link *link)
 {
 	const struct raft_status *st = link->st;
+	const struct raft_net_peer *peer;
 	u16 members = 0;
 	int at;
 
 	for (u32 i = 0; i < st->n_peers; i++) {
-		at = st->peers[i].stalled ? position_of(link, st->peers[i].id) : -1;
+		peer = raft_net_peer_find(&link->peers, st->peers[i].id);
+		if (!st->peers[i].stalled && !(peer && peer->diagnosis.disk_bad))
+			continue;
+		at = position_of(link, st->peers[i].id);
 		if (at >= 0)
 			members |= BIT(at);
 	}
@@ -81,7 +85,7 @@ u64 raft_paths_heartbeat_bits(struct raft_link *link, const struct raft_msg *m, 
 			paths->status.followers &= ~BIT(i);
 	if (m->fitness_config != paths->config)
 		return 0;
-	return FIELD_PREP(PATHS_FOLLOWERS, paths->status.followers & ~stalled_members(link));
+	return FIELD_PREP(PATHS_FOLLOWERS, paths->status.followers & ~unusable_members(link));
 }
 
 /* Return the bits to add to the fitness of the outgoing heartbeat reply @m. */

@@ -101,8 +101,8 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 
 /*
  * Was @p alive within the last @ns?  Followers do not hear each other, so a follower relies on the
- * RAFT_PEER_FOLLOWS flag from the leader.  That flag means that @p is not stalled, and has replied
- * to the leader within about one election timeout.
+ * RAFT_PEER_FOLLOWS flag from the leader.  That flag means that @p can store entries, and has
+ * replied to the leader within about one election timeout.
  */
 static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
 			 uint64_t ns)
@@ -134,6 +134,7 @@ static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t withi
 		return false;
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
 		others += p != self && votes(p, old) && alive_within(snap, p, within_ns) &&
+			  !(p->flags & RAFT_PEER_DISK_BAD) &&
 			  (is_full || !(p->flags & RAFT_PEER_STALLED));
 	return others < m.needed;
 }
@@ -145,7 +146,8 @@ static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t withi
  * @remedy: advice to append to the error message
  *
  * A voter counts only if it is heard from after this call begins, because it may have just stopped.
- * As in a membership change, a stalled voter does not count.
+ * As in a membership change, a stalled voter does not count.  Nor does a voter with a bad disk,
+ * which fails at its next write.
  *
  * Return: an exit code.
  */

@@ -133,3 +133,23 @@ t_full_voter_counts() {
 	alert_quiet 1 RaftOneFailureLeft
 }
 t "a full, lagging voter counts as failed, and one that compacts does not" t_full_voter_counts
+
+t_bad_disk_no_quorum() {
+	local i command
+	part t1 0 16
+	on_machine 1 'raftctl create g --log-size 1M --force' >"$TMP/token"
+	on_machine 2 "raftctl join g 10.77.0.1 <$TMP/token"
+	on_machine 3 "raftctl join g 10.77.0.1 --log /dev/mapper/t1 <$TMP/token"
+	sleep 5
+	reload error
+	sleep 660
+	top_says 1 3 'BAD DISK'
+	for i in 1 2; do
+		for command in 'leave g' 'resize g 2M'; do
+			refused 1 'too few voters' on_machine $i "raftctl $command"
+		done
+	done
+	on_machine 3 'raftctl leave g'
+	ctl 2 propose -g g survived
+}
+t "beside a voter with a bad disk, no other voter may leave or resize, but that voter may leave" t_bad_disk_no_quorum
