@@ -162,7 +162,9 @@ static int node_leave(struct leave *l)
 	code = l->force ? node_abandon(l) : node_remove(l);
 	if (!code)
 		return node_discard(l);
-	if (code != CTL_UNKNOWN)
+	if (code == CTL_UNKNOWN)
+		leave_services_warn(l);
+	else
 		leave_services_restart(l);
 	return code;
 }

@@ -22,6 +22,7 @@
  * @members: the members, as this node knows them
  * @n_members: number of @members
  * @removed: the node's removal is known to have committed
+ * @is_listed: a leader has answered the last query, and lists this node as a member
  * @lacks_keys: the key file is unusable, which has been reported
  * @keeper_lock: keeps raftctl lead from starting, or -1
  */
@@ -37,6 +38,7 @@ struct leave {
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 	unsigned int n_members;
 	bool removed;
+	bool is_listed;
 	bool lacks_keys;
 	int keeper_lock;
 };
@@ -49,6 +51,7 @@ void leave_group_warn(struct leave *l);
 /* leave_units.c */
 int leave_services_stop(struct leave *l);
 void leave_services_restart(struct leave *l);
+void leave_services_warn(const struct leave *l);
 int leave_units_disable(const struct leave *l);
 
 /* leave_files.c */

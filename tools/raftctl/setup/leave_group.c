@@ -116,11 +116,12 @@ static bool leader_confirms(struct leave *l)
 {
 	struct join j = { .listen.port = l->conf.listen.port, .started_ns = raft_clock_ns() };
 	struct join_reply reply;
-	bool confirms;
+	bool answers, confirms;
 
 	l->lacks_keys = l->lacks_keys || setup_token_from_conf(&l->conf, &j.token);
-	confirms = !l->lacks_keys && leader_query(l, &j, &reply) &&
-		   !join_member(&reply.group, l->conf.node) &&
+	answers = !l->lacks_keys && leader_query(l, &j, &reply);
+	l->is_listed = answers && join_member(&reply.group, l->conf.node);
+	confirms = answers && !l->is_listed &&
 		   join_send_removal(&j, l->conf.node, &reply) == -ENOENT;
 	raft_keyring_wipe(&j.token.ring);
 	return confirms;
@@ -158,6 +159,12 @@ static int cannot_ask_explain(const struct leave *l)
 
 	if (st->state & RAFT_STATUS_REMOVED)
 		return unknown_explain(l);
+	/* Advise a start only if a leader answers.  Otherwise it could revive a replaced group. */
+	if (l->fd < 0 && l->is_listed) {
+		ctl_warn("%s: node %u is stopped, but is still a member: start it with raftctl up %s, and repeat the command.  If it cannot start, --force discards it, but does not remove it from the group",
+			 l->name, l->conf.node, l->name);
+		return CTL_FAILED;
+	}
 	ctl_warn("%s: node %u %s, so it cannot ask for its removal.  " FORCE_ADVICE, l->name,
 		 l->conf.node, l->fd < 0 ? "is stopped" : st->failed ? "has failed" :
 		 st->state & RAFT_STATUS_MEMBER ? "knows no leader" : "has not joined");

@@ -107,6 +107,17 @@ void leave_services_restart(struct leave *l)
 	}
 }
 
+/* Name the units that stay stopped.  If the removal never commits, nothing restarts them. */
+void leave_services_warn(const struct leave *l)
+{
+	char unit[NAME_MAX], marker[PATH_MAX];
+
+	for (enum unit u = KEEPER; u <= ETCD; u++)
+		if (!access(marker_path(unit_name(l, u, unit), marker), F_OK))
+			ctl_warn("%s: a unit stays stopped.  If the group recovers with this node as a member, and you keep it: systemctl start %s",
+				 l->name, unit);
+}
+
 static bool unit_disable(const struct leave *l, const char *unit)
 {
 	struct unit_state state;

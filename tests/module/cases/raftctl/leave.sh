@@ -213,3 +213,16 @@ t_leave_slips() {
 	create --force
 }
 t "leave refuses a wrong name, machine or file, and discards an interrupted recovery" t_leave_slips 2
+
+t_leave_stopped() {
+	three
+	stop 3
+	pull 3
+	stays 3 1 'is stopped, so it cannot ask'
+	mend 3
+	stays 3 1 'still a member: start it with raftctl up g,'
+	on 3 up g
+	leaves 3
+	members_are 1 "1 voter 2 voter"
+}
+t "a stopped member is told to start and leave, but only if its group has a leader" t_leave_stopped

@@ -80,3 +80,15 @@ t_unit_leave_stuck() {
 	no_unit_remains 1
 }
 t "even --force refuses a service whose process cannot be killed" t_unit_leave_stuck 2
+
+t_unit_leave_unknown() {
+	demo 2
+	at 1 'raftctl lead demo --enable -- /bin/sleep infinity'
+	at 2 'raftctl lead demo --enable -- /bin/sleep infinity'
+	sleep 5
+	pull 1
+	refused 3 'stays stopped' systemd_on 2 'raftctl leave demo'
+	is "$(grep -o 'systemctl start.*' "$TMP/err")" "systemctl start raft-lead@demo.service" "the advice"
+	unit_is 2 inactive raft-lead@demo
+}
+t "after an unknown outcome, leave names the units that stay stopped" t_unit_leave_unknown 2
