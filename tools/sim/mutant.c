@@ -8,6 +8,7 @@
  */
 #include <glob.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "fuzz/fuzz.h"
 #include "mutant.h"
@@ -55,20 +56,32 @@ bool sim_mutant_set(const char *name)
 	return raft_mutant;
 }
 
+struct timed_file {
+	const char *path;
+	clock_t cost;
+};
+
+static int by_cost(const void *a, const void *b)
+{
+	const struct timed_file *x = a, *y = b;
+
+	return (x->cost > y->cost) - (x->cost < y->cost);
+}
+
 /*
  * Find the first scenario that fails with the mutant: first with all entries in memory, then with
  * none.  Returns "" if all pass.
  */
-static void hunt_scenarios(const glob_t *files, char *by, size_t size)
+static void hunt_scenarios(const struct timed_file *files, size_t n, char *by, size_t size)
 {
 	struct sim_how how = { .quiet = true };
-	size_t i, n = files->gl_pathc;
+	size_t i;
 
 	by[0] = '\0';
 	for (i = 0; i < 2 * n && !by[0]; i++) {
 		how.window = i < n ? U64_MAX : 0;
-		if (sim_run_file(files->gl_pathv[i % n], &how))
-			snprintf(by, size, "%s%s", files->gl_pathv[i % n],
+		if (sim_run_file(files[i % n].path, &how))
+			snprintf(by, size, "%s%s", files[i % n].path,
 				 i < n ? "" : " (nothing in memory)");
 	}
 }
@@ -128,14 +141,14 @@ static void hunt_seeds(u32 seeds, enum sim_mode mode, bool alone, char *by,
 			snprintf(by, size, "seed %u: %s", seed, why);
 }
 
-static bool hunt(const struct mutant *m, const glob_t *files, u32 n)
+static bool hunt(const struct mutant *m, const struct timed_file *files, size_t n_files, u32 n)
 {
 	char scenario[600], seed[600] = "", alone[600] = "";
 	bool good;
 
 	sim_mutant_set(m->name);
 	if (m->seeds)
-		hunt_scenarios(files, scenario, sizeof(scenario));
+		hunt_scenarios(files, n_files, scenario, sizeof(scenario));
 	else
 		hunt_network(scenario, sizeof(scenario));
 	if (!scenario[0] || m->mode)
@@ -151,7 +164,7 @@ static bool hunt(const struct mutant *m, const glob_t *files, u32 n)
 		       scenario[0] && seed[0] ? " and " : "", seed);
 	else
 		printf(": %s: not found by %zu scenarios and %u seeds", m->what,
-		       files->gl_pathc, m->seeds);
+		       n_files, m->seeds);
 	if (m->visible)
 		printf("; by its clients alone: %s", alone[0] ? alone : "not");
 	putchar('\n');
@@ -173,14 +186,18 @@ int sim_hunt_command(int argc, char **argv)
 	int names = 0, first, bad = 0, i;
 	struct sim_how how = { .window = U64_MAX, .quiet = true };
 	struct sim_how bare = { .quiet = true };
-	glob_t files = { 0 };
+	struct timed_file *files = calloc(argc + 1, sizeof(*files));
+	size_t k, n_files = 0;
 	u32 n = 0;
-	size_t k;
 
+	if (!files)
+		return 2;
 	while (names < argc && strcmp(argv[names], "--"))
 		names++;
 	first = names + 1;
 	for (i = first; i < argc; i++) {
+		clock_t began = clock();
+
 		if (sim_run_file(argv[i], &how) ||
 		    sim_run_file(argv[i], &bare)) {
 			printf("not ok - %s fails without any mutant\n",
@@ -188,23 +205,23 @@ int sim_hunt_command(int argc, char **argv)
 			bad = 1;
 			continue;
 		}
-		if (glob(argv[i], files.gl_pathc ? GLOB_APPEND : 0, NULL,
-			 &files))
-			return 2;
+		files[n_files++] = (struct timed_file){ argv[i], clock() - began };
 	}
+	/* A few long scenarios take most of the time, and most mutants fail a short one. */
+	qsort(files, n_files, sizeof(*files), by_cost);
 	printf("1..%zu\n", names ? (size_t)names : ARRAY_SIZE(mutants));
 	for (k = 0; k < ARRAY_SIZE(mutants); k++) {
 		for (i = 0; i < names; i++)
 			if (!strcmp(argv[i], mutants[k].name))
 				break;
 		if (!names || i < names)
-			bad |= !hunt(&mutants[k], &files, ++n);
+			bad |= !hunt(&mutants[k], files, n_files, ++n);
 	}
 	if (names && n < (u32)names) {
 		printf("not ok - %d of %d names are of no mutant\n",
 		       names - n, names);
 		bad = 1;
 	}
-	globfree(&files);
+	free(files);
 	return bad;
 }
