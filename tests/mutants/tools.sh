@@ -25,7 +25,7 @@ build() { make -s guest-programs build/standin.so $(grep -oE 'build/\S+' <<<"$1"
 try() { if [[ $1 == t_* ]]; then tests/module/host.sh um $1; else timeout 300 $1; fi </dev/null; }
 
 build "$mutants"
-tar -c --format=posix --exclude=./{.git,'build/module-*/*',build/{cache,check,released,fuzz,style}} . | tar -x -C "$tree"
+tar -c --format=posix --exclude=./{.git,'build/module-*/*',build/{cache,check,released,fuzz,style,ports,tool-mutants}} . | tar -x -C "$tree"
 cd "$tree"
 while read -r test; do
 	status=0
