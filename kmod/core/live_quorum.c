@@ -11,6 +11,10 @@
  * A reply does not show that a voter can acknowledge entries. A voter is stalled, and counts as
  * silent, if its log is full, or if it lacks entries and has stored nothing for a while.
  *
+ * An idle voter with a bad disk will probably fail when it writes the change, so a change must not
+ * make the quorum depend on that voter. If the quorum already does, a refusal would protect
+ * nothing, and would keep the operator from adding a replacement.
+ *
  * Raft's safety does not depend on this rule, and raft_change.force overrides it.
  */
 #include "raft_env.h"
@@ -57,6 +61,13 @@ static bool can_acknowledge(const struct raft *r, const struct raft_peer *p)
 	return p && raft_peer_responds(r, p) && !raft_live_quorum_is_stalled(p);
 }
 
+static bool has_bad_disk(struct raft *r, u32 id)
+{
+	const struct raft_peer *p = raft_peer_find(r, id);
+
+	return p && p->space & RAFT_SPACE_BAD_DISK;
+}
+
 /* A new address may be wrong. That is harmless only for a sole voter, which needs no network. */
 static bool counts_as_silent(struct raft *r, const struct raft_member *m, u32 voters)
 {
@@ -75,7 +86,8 @@ static bool votes_in_half(const struct raft_member *m, bool old)
 	return !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
 }
 
-static bool half_is_live(struct raft *r, const struct raft_membership *c, bool old)
+static bool half_is_live(struct raft *r, const struct raft_membership *c, bool old,
+			 bool skip_bad_disks)
 {
 	const struct raft_member *m;
 	u32 voters = 0, live = 0;
@@ -83,8 +95,15 @@ static bool half_is_live(struct raft *r, const struct raft_membership *c, bool o
 	for (m = c->m; m < c->m + c->n; m++)
 		voters += votes_in_half(m, old);
 	for (m = c->m; m < c->m + c->n; m++)
-		live += votes_in_half(m, old) && !counts_as_silent(r, m, voters);
+		live += votes_in_half(m, old) && !counts_as_silent(r, m, voters) &&
+			!(skip_bad_disks && has_bad_disk(r, m->id));
 	return !voters || 2 * live > voters;
+}
+
+static bool is_live(struct raft *r, const struct raft_membership *c, bool skip_bad_disks)
+{
+	return half_is_live(r, c, false, skip_bad_disks) &&
+	       half_is_live(r, c, true, skip_bad_disks);
 }
 
 /* Record the missing paths that @p reports in the heartbeat reply @m. */
@@ -138,21 +157,24 @@ static bool keeps_a_leader(struct raft *r, const struct raft_membership *c)
 /* Return 0 if the leader may append the change @w, or -EHOSTDOWN. */
 int raft_live_quorum_check(struct raft *r, const struct raft_pending_voters *w)
 {
+	bool skip_bad_disks = is_live(r, &r->members.conf, true);
+
 	if (w->force)
 		return 0;
 	if (!keeps_a_leader(r, &w->conf))
 		return -EHOSTDOWN;
-	return half_is_live(r, &w->conf, false) && half_is_live(r, &w->conf, true) ? 0 : -EHOSTDOWN;
+	return is_live(r, &w->conf, skip_bad_disks) ? 0 : -EHOSTDOWN;
 }
 
-/* Return the members that are silent or stalled: bit i for member i, in order of id. */
+/* Return the members that are silent, stalled or have a bad disk: bit i for member i, by id. */
 u32 raft_live_quorum_silent(struct raft *r)
 {
 	const struct raft_membership *c = &r->members.conf;
 	u32 i, silent = 0;
 
 	for (i = 0; i < c->n; i++)
-		if (!can_acknowledge(r, raft_peer_find(r, c->m[i].id)))
+		if (!can_acknowledge(r, raft_peer_find(r, c->m[i].id)) ||
+		    has_bad_disk(r, c->m[i].id))
 			silent |= 1U << i;
 	return silent;
 }

@@ -2,7 +2,7 @@
 /*
  * disk_health.c - detects a disk that stays slow, and the dead disk of an idle node.
  *
- * Both are only reported.  The probe never writes: a failed write stops a node, so a short fault of
+ * Neither stops a node.  The probe never writes: a failed write stops a node, so a short fault of
  * shared storage would stop all the nodes of an idle group.
  */
 #include <linux/fs.h>
@@ -97,7 +97,7 @@ void raft_disk_health_pass(struct raft_group_priv *p, const struct raft_wal_stat
 	struct raft_disk_health *d = &p->disk_health;
 	u64 completed, now, weight;
 
-	p->link.disk_bad = disk_is_bad(d);
+	d->space = disk_is_bad(d) ? RAFT_SPACE_BAD_DISK : 0;
 	if (wal->last_ns < SLOW_WRITE_NS ||
 	    wal->last_ns < (u64)p->g->settings.election_timeout_ms * NSEC_PER_MSEC / 8)
 		return;

@@ -18,6 +18,7 @@ struct raft_wal_stat;
  * @bad_from: [@probe writes] ktime ns from which the disk counts as bad, or 0; READ_ONCE()
  * @counted_write: [owner] the number of the last slow write in @slow_until
  * @slow_until: [owner writes] ktime ns at which the bucket of slow writes is empty; READ_ONCE()
+ * @space: [owner] RAFT_SPACE_BAD_DISK or 0, for the core
  */
 struct raft_disk_health {
 	struct delayed_work probe;
@@ -25,6 +26,7 @@ struct raft_disk_health {
 	u64 bad_from;
 	u64 counted_write;
 	u64 slow_until;
+	u8 space;
 };
 
 void raft_disk_health_init(struct raft_disk_health *d);

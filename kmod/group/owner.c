@@ -121,7 +121,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
 	ev->log_block = raft_wal_block(p->g->wal);
 	ev->log_reserve = p->log_reserve;
-	ev->space = p->space;
+	ev->space = p->space | p->disk_health.space;
 	raft_step(p->core, ev, up);
 	raft_fault_check_core(p, ev);
 	if (!memory) {

@@ -20,7 +20,6 @@
 
 #define HINT_UNHEARD	BIT_ULL(48)	/* in fitness_map: the leader gets no replies */
 #define HINT_DISK_FULL	BIT_ULL(2)	/* in fitness: the last snapshot found no space */
-#define HINT_DISK_BAD	BIT_ULL(15)	/* in fitness: the disk has failed its probe */
 
 /* A voter without a leader campaigns at least once in two election timeouts. */
 #define VALID_TIMEOUTS	3
@@ -106,8 +105,6 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 		hinted->fitness |= raft_paths_reply_bits(link, m);
 		if (link->disk_full)
 			hinted->fitness |= HINT_DISK_FULL;
-		if (link->disk_bad)
-			hinted->fitness |= HINT_DISK_BAD;
 		return hinted;
 	}
 	if (!heartbeat && m->type != RAFT_MSG_PREVOTE && m->type != RAFT_MSG_VOTE)
@@ -160,7 +157,7 @@ void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
 	}
 	if (has_fitness(m)) {
 		d->disk_full = m->fitness & HINT_DISK_FULL;
-		d->disk_bad = m->fitness & HINT_DISK_BAD;
+		d->disk_bad = m->fitness >> RAFT_SPACE_SHIFT & RAFT_SPACE_BAD_DISK;
 		raft_paths_note_reply(link, m, peer->heard);
 	} else if (restarted) {
 		d->disk_full = false;

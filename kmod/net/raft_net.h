@@ -326,7 +326,6 @@ struct raft_links {
  * @stray: points to raft_endpoint.stray once a stray group has been detected, else NULL
  * @key_warning: limits wrong-key warnings about senders that are not at a member's address
  * @disk_full: RAFT_SNAPSHOT_NO_SPACE, to be reported to the leader; set by the group
- * @disk_bad: RAFT_STATUS_DISK_BAD, reported in the same way
  * @overrides: new addresses of members
  * @faults: fault injection state, in debug builds; see fault.c
  *
@@ -374,7 +373,6 @@ struct raft_link {
 	const struct raft_stray *stray;
 	struct raft_key_warning key_warning;
 	bool disk_full;
-	bool disk_bad;
 	struct raft_overrides overrides;
 	struct raft_faults *faults;
 };

@@ -666,7 +666,7 @@ struct raft_ioc_change {
  *	continues if the caller stops waiting
  * @outcome: RAFT_OUTCOME_* (out)
  * @index: log index of the configuration in force when it was decided (out)
- * @silent: with EHOSTDOWN: ids of the members that do not respond, are stalled or have lost their
+ * @silent: with EHOSTDOWN: ids of the members that do not respond, cannot write or have lost their
  *	logs, then zeros.  A member that the change moves also counts as silent, but is not listed.
  *	All zero if this node lacks the leader's configuration.  Since version 7 (out)
  *

@@ -550,6 +550,9 @@ void run_disk(struct run *r, const struct scn_dir *d)
 	case SCN_DISK_ROOM:
 		skip(r, "all logs here have the same size");
 		return;
+	case SCN_DISK_BAD:
+		skip(r, "on the module, the cases of diagnosis/sick_disk.sh test a bad disk");
+		return;
 	case SCN_DISK_ERROR:
 	case SCN_DISK_FULL:
 	case SCN_DISK_CORRUPT:

@@ -497,6 +497,9 @@ static bool do_disk(struct run *r)
 	case SCN_DISK_ERROR:
 		n->disk.error = -EIO;
 		break;
+	case SCN_DISK_BAD:
+		n->disk.bad = true;
+		break;
 	case SCN_DISK_FULL:
 		n->disk.error = -ENOSPC;
 		break;

@@ -325,12 +325,14 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 	const char *word;
 
 	if (!parse_id(p, &d->id) ||
-	    !parse_word(p, "stall, error, full, room, corrupt or ok", &word))
+	    !parse_word(p, "stall, error, bad, full, room, corrupt or ok", &word))
 		return false;
 	if (!strcmp(word, "ok")) {
 		d->disk = SCN_DISK_OK;
 	} else if (!strcmp(word, "error")) {
 		d->disk = SCN_DISK_ERROR;
+	} else if (!strcmp(word, "bad")) {
+		d->disk = SCN_DISK_BAD;
 	} else if (!strcmp(word, "full")) {
 		d->disk = SCN_DISK_FULL;
 	} else if (!strcmp(word, "stall")) {
@@ -358,7 +360,7 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 		return d->value || parse_error(p, "the first entry is 1");
 	} else {
 		return parse_error(p,
-				   "expected stall, error, full, room, corrupt or ok, got '%s'",
+				   "expected stall, error, bad, full, room, corrupt or ok, got '%s'",
 				   word);
 	}
 	return true;

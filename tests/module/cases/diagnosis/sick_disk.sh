@@ -148,8 +148,26 @@ t_bad_disk_no_quorum() {
 		for command in 'leave g' 'resize g 2M'; do
 			refused 1 'too few voters' on_machine $i "raftctl $command"
 		done
+		refused 1 'node 3 .*cannot store entries' ctl $i member remove g 2
 	done
 	on_machine 3 'raftctl leave g'
 	ctl 2 propose -g g survived
 }
 t "beside a voter with a bad disk, no other voter may leave or resize, but that voter may leave" t_bad_disk_no_quorum
+
+t_bad_disk_of_leader() {
+	part t1 0 16
+	on_machine 1 'raftctl create g --log /dev/mapper/t1 --force' >"$TMP/token"
+	on_machine 2 "raftctl join g 10.77.0.1 <$TMP/token"
+	on_machine 3 "raftctl join g 10.77.0.1 <$TMP/token"
+	sleep 5
+	reload error
+	sleep 660
+	top_says 1 1 'BAD DISK'
+	refused 1 'quorum' on_machine 2 'raftctl leave g'
+	refused 1 'node 1 .*cannot store entries' ctl 3 member remove g 2
+	on_machine 1 'raftctl down g'
+	until_true ctl 2 member remove g 1
+	ctl 2 propose -g g survived
+}
+t "beside a leader with a bad disk, no follower may leave" t_bad_disk_of_leader
