@@ -174,7 +174,7 @@ enum raft_fitness {
 #define RAFT_SPACE_SHORT	0x4	/* a command was refused, and little room is left */
 #define RAFT_SPACE_STUCK	0x8	/* commands do not fit, and no snapshot will help soon */
 #define RAFT_SPACE_PLAIN	0x10	/* the node has neither a state machine nor retention */
-#define RAFT_SPACE_BAD_DISK	0x80	/* the idle disk has failed a test, see core/live_quorum.c */
+#define RAFT_SPACE_BAD_DISK	0x80	/* the idle disk failed a test, see core/live_quorum.c */
 /* The flags that raft_msg.fitness carries besides RAFT_SPACE_BAD_DISK, and their position. */
 #define RAFT_SPACE_REPORTED	(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL)
 #define RAFT_SPACE_SHIFT	8
