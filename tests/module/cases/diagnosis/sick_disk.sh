@@ -134,16 +134,22 @@ t_full_voter_counts() {
 }
 t "a full, lagging voter counts as failed, and one that compacts does not" t_full_voter_counts
 
-t_bad_disk_no_quorum() {
-	local i command
+# third_disk_dies LEADER: starts an idle group, and waits until node 3 has noticed its dead disk.
+third_disk_dies() {
 	part t1 0 16
 	on_machine 1 'raftctl create g --log-size 1M --force' >"$TMP/token"
 	on_machine 2 "raftctl join g 10.77.0.1 <$TMP/token"
 	on_machine 3 "raftctl join g 10.77.0.1 --log /dev/mapper/t1 <$TMP/token"
+	until_true ctl 1 transfer g "$1"
 	sleep 5
 	reload error
 	sleep 660
-	top_says 1 3 'BAD DISK'
+	top_says "$1" 3 'BAD DISK'
+}
+
+t_bad_disk_no_quorum() {
+	local i command
+	third_disk_dies 1
 	for i in 1 2; do
 		for command in 'leave g' 'resize g 2M'; do
 			refused 1 'too few voters' on_machine $i "raftctl $command"
@@ -156,18 +162,11 @@ t_bad_disk_no_quorum() {
 t "beside a voter with a bad disk, no other voter may leave or resize, but that voter may leave" t_bad_disk_no_quorum
 
 t_bad_disk_of_leader() {
-	part t1 0 16
-	on_machine 1 'raftctl create g --log /dev/mapper/t1 --force' >"$TMP/token"
-	on_machine 2 "raftctl join g 10.77.0.1 <$TMP/token"
-	on_machine 3 "raftctl join g 10.77.0.1 <$TMP/token"
-	sleep 5
-	reload error
-	sleep 660
-	top_says 1 1 'BAD DISK'
-	refused 1 'quorum' on_machine 2 'raftctl leave g'
-	refused 1 'node 1 .*cannot store entries' ctl 3 member remove g 2
-	on_machine 1 'raftctl down g'
-	until_true ctl 2 member remove g 1
+	third_disk_dies 3
+	refused 1 quorum on_machine 2 'raftctl leave g'
+	refused 1 'node 3 .*cannot store entries' ctl 1 member remove g 2
+	on_machine 3 'raftctl down g'
+	until_true ctl 2 member remove g 3
 	ctl 2 propose -g g survived
 }
 t "beside a leader with a bad disk, no follower may leave" t_bad_disk_of_leader
