@@ -39,10 +39,11 @@ term=$(raft_get g "$leader" term)
 sh -c "${ADVICE:?is not in the manual}"
 pin=$(grep -rhE '^ +pgrep .*raft.*taskset' Documentation)
 tap_check "$1: the manual's command pins six threads" \
-	test "$(sh -c "$pin" | grep -c 'new.*: 0$')" = 6
-# The module's threads on CPU 0 run pending softirqs whenever they send, which would hide the
-# starvation. So route the network interrupts to CPU 1. The small budget defers the received packets
-# to ksoftirqd, as heavy traffic would.
+	test "$(sh -c "$pin" | grep -c 'new.*: 0,1$')" = 6
+# The module's threads run pending softirqs whenever they send, which would hide the starvation. So
+# confine them to CPU 0, and route the network interrupts to CPU 1. The small budget defers the
+# received packets to ksoftirqd, as heavy traffic would.
+sh -c "${pin% *} 0" >/dev/null
 for irq in /proc/irq/*/virtio*-input.0; do echo 1 >"${irq%/*}/smp_affinity_list"; done
 echo 1 >/proc/sys/net/core/netdev_budget
 echo 1 >/proc/sys/net/core/dev_weight
