@@ -61,7 +61,9 @@ done
 sleep 3
 commit() { seq -f '%020000g' 50 | ctl "$leader" propose -g g -q -J 8 -; }
 tap_check "$1: commands are committed" commit
-tap_check "$1: ... beside a busy real-time program on each CPU" kill "${hogs[@]}"
+# Given several processes, bash's kill succeeds if any of them is still running.
+kill_hogs() { kill "${hogs[0]}" && kill "${hogs[1]}"; }
+tap_check "$1: ... beside a busy real-time program on each CPU" kill_hogs
 tap_check "$1: the term stays" test "$(raft_get g "$leader" term)" = "$term"
 for i in 1 2 3; do ctl $i down g --no-transfer; done
 tap_check "$1: the module is unloaded" raft_unload
