@@ -6,7 +6,8 @@
 RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASED_VERSIONS[*]}')
 
 # What shim.c converts, and members that only one of the two cores has: see layout.py.
-SHIM_HANDLES_2b337fc3 := config hard_state persist update status peer_status
+SHIM_HANDLES_98e9e5e0 := config hard_state persist update status peer_status
+SHIM_HANDLES_2b337fc3 := $(SHIM_HANDLES_98e9e5e0)
 SHIM_HANDLES_556d589b := $(SHIM_HANDLES_2b337fc3) window.lowest event.log_reserve event.space
 SHIM_HANDLES_18b4598d := $(SHIM_HANDLES_556d589b) event.log_block event.no_room window.away
 SHIM_HANDLES_094d15e := $(SHIM_HANDLES_18b4598d) change.force change.verified

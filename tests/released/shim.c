@@ -111,6 +111,13 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_2B337FC3(...)	__VA_ARGS__
 #endif
 
+#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27) || \
+	defined(VERSION_18b4598d) || defined(VERSION_556d589b) || defined(VERSION_2b337fc3)
+#define SINCE_98E9E5E0(...)
+#else
+#define SINCE_98E9E5E0(...)	__VA_ARGS__
+#endif
+
 #define COPY(field)	.field = from->field
 
 static struct released_config old_config(const struct raft_config *from)
@@ -238,6 +245,7 @@ static struct raft_peer_status new_peer_status(const struct released_peer_status
 		SINCE_094D15E(COPY(full))
 		SINCE_6C57F27(, COPY(alarm), COPY(poll), COPY(fitness))
 		SINCE_556D589B(, COPY(stalled))
+		SINCE_98E9E5E0(, COPY(link))
 	};
 }
 

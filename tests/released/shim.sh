@@ -25,7 +25,7 @@ translate() {
 translate "$cached" renamed "$(<"$here/renamed.sed")"
 # Both cores share the environment and the opaque types.
 translate renamed prefixed 's/\braft_/released_/g; s/\b(_?)RAFT_/\1RELEASED_/g
-	s/\breleased_(payload_|crc32c|get_le|extent\b)/raft_\1/g'
+	s/\breleased_(payload_|cipher_seal|cipher_open|crc32c|get_le|extent\b)/raft_\1/g'
 objcopy -w --keep-global-symbol='released_*' prefixed/core.o
 # Today's headers have the same paths.
 sed -i 's|^#include "format/|#include "../format/|' prefixed/kmod/*/*.h
