@@ -52,7 +52,7 @@ machine_up() {
 	echo 1 >/proc/self/timerslack_ns &&
 		insmod "$LAB_OUT/model.ko" fua=$fua \
 			"time_address=0x$(awk '$3 == "time_travel_time" { print $1; exit }' /proc/kallsyms)" &&
-		lab_net_up 3 && node_up 1 && node_up 2 && node_up 3 && raft_load &&
+		lab_net_up 3 && lab_static_arp && node_up 1 && node_up 2 && node_up 3 && raft_load &&
 		(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/key)
 }
 

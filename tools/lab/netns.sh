@@ -7,6 +7,7 @@
 #   ------- v1 - br0 - v2 ------- ...   all of br0 and v<I> in the namespace labbr
 #
 #   lab_net_up N      creates the network, ready to use (no DAD to wait for)
+#   lab_static_arp    keeps ARP out of measured times
 #   lab_net_down      deletes the namespaces, which also stops their groups
 #   lab_in I CMD...   runs CMD in n<I>, with the /sys of that namespace
 
@@ -40,6 +41,19 @@ lab_net_up() {
 		$links
 	EOF
 	for ((i = 1; i <= $1; i++)); do lab_node_up $i -n "n$i" || return; done
+}
+
+# Makes the nodes' ARP entries permanent. Otherwise, ARP delays the first packet, by up to a second
+# if an entry has expired during a partition.
+lab_static_arp() {
+	local i j
+	for ((i = 1; i <= LAB_NET_N; i++)); do
+		for ((j = 1; j <= LAB_NET_N; j++)); do
+			[ $i = $j ] || echo "neigh replace 10.77.0.$j lladdr $(
+				ip netns exec "n$j" cat /sys/class/net/eth0/address
+			) nud permanent dev eth0"
+		done | ip -n "n$i" -batch - || return
+	done
 }
 
 lab_net_down() {
