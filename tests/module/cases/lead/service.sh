@@ -201,7 +201,7 @@ t_lead_check() {
 	rm "$TMP/hangs.$first"
 	touch "$TMP/wrong"
 	for i in 1 2 3 4; do starts; done
-	kill -0 "${keeper[@]}"
+	for i in 1 2 3; do kill -0 "${keeper[$i]}"; done
 	alone
 }
 t "raftctl lead: a failing check moves the service, and a wrong one never ends it" t_lead_check
