@@ -38,7 +38,9 @@ with_plan() {
 
 on_host() {
 	[ "$1" != lead ] || needs_cgroups lead || return 0
-	tap_include "$1" with_plan "$tree/tests/tools/$1.sh"
+	# 094d15e skips its tests of the metrics unless promtool is in the PATH.
+	[ "$1" != watch ] || ! have prometheus || tools/lab/promtool.sh --version >/dev/null 2>&1
+	PATH=$PATH:$CACHE tap_include "$1" with_plan "$tree/tests/tools/$1.sh"
 }
 
 on_module() {
