@@ -180,6 +180,7 @@ struct ctl_majority {
 void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m);
 #define CTL_VOTERS_LEN	160
 bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
+uint64_t ctl_follows_age(const struct raft_ioc_peer *leader);
 bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size);
 bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size);

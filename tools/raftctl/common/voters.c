@@ -100,6 +100,15 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 }
 
 /*
+ * Return the greatest age of the replies on which a follower's RAFT_PEER_FOLLOWS flags rest.  The
+ * leader lists a member for one election timeout, and sends the list with its heartbeats.
+ */
+uint64_t ctl_follows_age(const struct raft_ioc_peer *leader)
+{
+	return leader->heard_ns + leader->election_timeout_ms * RAFT_NS_PER_MS * 5 / 4;
+}
+
+/*
  * Was @p alive within the last @ns?  Followers do not hear each other, so a follower relies on the
  * RAFT_PEER_FOLLOWS flag from the leader.  That flag means that @p can store entries, and has
  * replied to the leader within about one election timeout.
@@ -110,7 +119,7 @@ static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_
 	const struct raft_ioc_peer *leader = ctl_peer(snap, snap->st.leader);
 
 	if (leader && snap->st.role != RAFT_ROLE_LEADER && p->flags & RAFT_PEER_FOLLOWS)
-		return leader->heard_ns + leader->election_timeout_ms * RAFT_NS_PER_MS * 5 / 4 < ns;
+		return ctl_follows_age(leader) < ns;
 	return ctl_heard(snap, p) && !(p->flags & RAFT_PEER_LOST) && p->heard_ns <= ns;
 }
 

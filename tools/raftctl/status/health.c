@@ -19,12 +19,15 @@
 #include <unistd.h>
 
 #define TIMEOUT_MS	5000
+#define CLUSTER_TIMEOUTS 3	/* --cluster waits for at least so many election timeouts */
 #define POLL_MS		20
 #define EXIT_MS		50	/* part of the timeout that is reserved for printing */
 
 struct request {
 	bool strict;
+	bool cluster;
 	bool json;
+	bool has_timeout;
 	uint64_t deadline;
 	struct check *checks;
 	unsigned int n;
@@ -58,11 +61,22 @@ static void cause_add(struct check *c, uint32_t node, const char *word, const ch
 	va_end(ap);
 }
 
+/* Return the election timeout of this node or of its leader, whichever is longer. */
+static uint64_t election_ns(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *leader = ctl_peer(snap, snap->st.leader);
+	uint32_t ms = MAX(snap->st.election_timeout_ms, leader ? leader->election_timeout_ms : 0);
+
+	return ms * RAFT_NS_PER_MS;
+}
+
 static uint32_t ms_left(const struct check *c)
 {
-	uint64_t now = raft_clock_ns();
+	uint64_t now = raft_clock_ns(), end = c->request->deadline;
 
-	return (MAX(c->request->deadline, now) - now) / RAFT_NS_PER_MS;
+	if (c->request->cluster && !c->request->has_timeout)
+		end = MAX(end, c->began + CLUSTER_TIMEOUTS * election_ns(&c->watch.snap));
+	return (MAX(end, now) - now) / RAFT_NS_PER_MS;
 }
 
 static bool is_witness(const struct raft_ioc_status *st)
@@ -143,6 +157,26 @@ static void require_voters(struct check *c)
 	}
 }
 
+/* Like require_voters(), on a node that does not lead and so relies on the leader's heartbeats. */
+static void require_followers(struct check *c)
+{
+	const struct ctl_snapshot *snap = &c->watch.snap;
+	const struct raft_ioc_peer *p, *leader = ctl_peer(snap, snap->st.leader);
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		bool votes = !(p->flags & RAFT_MEMBER_LEARNER) || p->flags & RAFT_MEMBER_OLD;
+
+		if (votes && p != leader && !(p->flags & RAFT_PEER_FOLLOWS))
+			cause_add(c, p->id, "SILENT",
+				  "the leader does not report it as a working voter: see raftctl top on node %u",
+				  snap->st.leader);
+	}
+	if (!c->n_causes && (!leader || ctl_follows_age(leader) >= c->elapsed))
+		cause_add(c, snap->st.node_id, "NO STATUS",
+			  "it has no fresh report on the other voters yet: allow a --timeout of %jums or more",
+			  (uintmax_t)(2 * election_ns(snap) / RAFT_NS_PER_MS));
+}
+
 static void judge(struct check *c, bool is_last)
 {
 	const struct raft_ioc_status *st = &c->watch.snap.st;
@@ -163,6 +197,8 @@ static void judge(struct check *c, bool is_last)
 			c->causes[c->n_causes++] = verdicts[i];
 	if (!c->n_causes && st->role == RAFT_ROLE_LEADER)
 		require_voters(c);
+	else if (!c->n_causes && c->request->cluster)
+		require_followers(c);
 }
 
 static int look(struct check *c, int fd)
@@ -203,6 +239,11 @@ static int observe(struct check *c, int fd)
 	err = look(c, fd);
 	if (err)
 		return err;
+	if (c->request->cluster && !(c->watch.snap.features & RAFT_FEATURE_LIVE_QUORUM)) {
+		cause_add(c, c->watch.snap.st.node_id, "NO STATUS",
+			  "--cluster needs the module of version 0.2 or later: use --strict on the leader");
+		return 0;
+	}
 	c->first = c->watch.snap.st;
 	for (;;) {
 		err = read_and_look(c, fd);
@@ -268,8 +309,9 @@ static void text_print(const struct check *c)
 
 	if (!c->n_causes)
 		printf("%s: healthy\n", c->name);
-	if (!c->n_causes && c->request->strict && st->role != RAFT_ROLE_LEADER)
-		ctl_warn("%s: only the leader, node %u, knows the health of the other members",
+	if (!c->n_causes && c->request->strict && !c->request->cluster &&
+	    st->role != RAFT_ROLE_LEADER)
+		ctl_warn("%s: only the leader, node %u, knows the health of the other members: before you stop a node, use --cluster",
 			 c->name, st->leader);
 	for (h = c->causes; h < c->causes + c->n_causes; h++) {
 		printf("%s%s%s: ", c->name, *c->name ? ": " : "", h->word);
@@ -279,12 +321,24 @@ static void text_print(const struct check *c)
 	}
 }
 
+static void few_voters_warn(const struct check *c)
+{
+	struct ctl_majority m;
+
+	ctl_majority(&c->watch.snap, &m);
+	if (m.voters == m.needed)
+		ctl_warn("%s: warning: with fewer than three voters, the group has no quorum while one of them is stopped",
+			 c->name);
+}
+
 static int check_report(const struct check *c)
 {
 	if (c->request->json)
 		json_print(c);
 	else
 		text_print(c);
+	if (!c->n_causes && c->request->cluster)
+		few_voters_warn(c);
 	return c->n_causes ? CTL_FAILED : CTL_OK;
 }
 
@@ -354,6 +408,7 @@ static int health_run(int argc, char **argv)
 	static const struct option options[] = {
 		{ "group", required_argument, NULL, 'g' },
 		{ "strict", no_argument, NULL, 's' },
+		{ "cluster", no_argument, NULL, 'c' },
 		{ "json", no_argument, NULL, 'j' },
 		{ "timeout", required_argument, NULL, 't' },
 		{ }
@@ -368,11 +423,15 @@ static int health_run(int argc, char **argv)
 			group = optarg;
 		else if (c == 's')
 			r.strict = true;
+		else if (c == 'c')
+			r.cluster = true;
 		else if (c == 'j')
 			r.json = true;
 		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &ms))
 			return CTL_USAGE;
+		r.has_timeout |= c == 't';
 	}
+	r.strict |= r.cluster;
 	if (ctl_group_arg(argc, argv, &group))
 		return CTL_USAGE;
 	if (group && !raft_name_valid(group))
@@ -387,11 +446,13 @@ static int health_run(int argc, char **argv)
 const struct ctl_command ctl_health_command = {
 	.name = "health",
 	.run = health_run,
-	.args = "[NAME] [--strict] [--json] [--timeout T]",
+	.args = "[NAME] [--strict|--cluster] [--json] [--timeout T]",
 	.help = "exit with 0 if this node serves reads and commands",
 	.options =
 		"-g, --group NAME    the group; default all running and configured groups\n"
 		"--strict            also fail for each problem that top shows on this node\n"
+		"--cluster           --strict, and every voter must answer the leader;\n"
+		"                    run it before you stop a node, and after its start\n"
 		"-j, --json          an object per group and line\n"
 		"-t, --timeout T     how long to wait for good health, default 5s\n",
 };

@@ -30,6 +30,36 @@ t_health() {
 }
 t "health needs a quorum now, and --strict needs every member" t_health
 
+t_health_cluster() {
+	local i
+	cluster g 3
+	ctl "$leader" transfer g 1
+	for i in 4 5; do blank g $i; done
+	member 1 add-witness "$(where 4)"
+	member 1 add-learner "$(where 5)"
+	for i in 1 2 4 5; do
+		passes $i --cluster 2>"$TMP/err"
+		is "$(<"$TMP/err")" "" "the warnings of node $i"
+		# The check begins while the leader still lists node 3.
+		raft_down g 3
+		unhealthy $i 3 'SILENT' --cluster --timeout 3s
+		[ $i = 1 ] || refused 0 'use --cluster' ctl $i health --strict
+		raft_up g 3
+	done
+	raft_down g 5
+	passes 2 --cluster
+}
+t "--cluster fails on every member beside a stopped voter, where --strict passes" t_health_cluster 5
+
+t_health_cluster_limits() {
+	RAFT_ET=8s cluster g 2
+	refused 0 'fewer than three voters' ctl "$leader" health --cluster --json
+	refused 0 'fewer than three voters' ctl $((3 - leader)) health --cluster
+	unhealthy $((3 - leader)) $((3 - leader)) 'NO STATUS' --cluster --timeout 5s
+	passes $((3 - leader)) --cluster --timeout "$(grep -oP 'of \K\d+ms' "$TMP/health")"
+}
+t "--cluster allows for a long election timeout, fails if it cannot tell, and warns of two voters" t_health_cluster_limits 2
+
 # all_groups: runs raftctl health for all groups of machine 1, and prints the exit code and results.
 all_groups() {
 	on_machine 1 'timeout 5 raftctl health --json' >"$TMP/json" && echo 0 || echo $?
