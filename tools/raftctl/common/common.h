@@ -117,6 +117,7 @@ int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg);
 int ctl_each_sysfs_group(int (*fn)(const char *group, void *arg), void *arg);
 int ctl_is_conf(const struct dirent *d);
 bool ctl_stopped_tell(const char *group);
+void ctl_not_stopped_tell(void);
 void ctl_no_groups_print(void);
 void ctl_no_group_explain(enum raft_ioc_op op, const char *group);
 
@@ -143,6 +144,7 @@ int ctl_getopt(int argc, char **argv, const char *brief, const struct option *op
 /* systemd.c */
 #define CTL_SYSTEMCTL_ARGS	256	/* including the final NULL */
 #define CTL_SYSTEMCTL_TEXT	16384
+#define CTL_ADVICE_S		2	/* limit for a query that only chooses a message */
 /*
  * This file marks a node as under maintenance. raft-lead@.service creates it when an operator stops
  * raftctl lead but leaves the group running.
@@ -154,6 +156,7 @@ bool ctl_systemd_runs(void);
 bool ctl_systemctl_unit(const char *name, const char *verb, const char *unit, const char *option);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
 bool ctl_unit_is_enabled(const char *name);
+bool ctl_unit_is_starting(const char *name, unsigned int limit_s);
 void ctl_unit_start(const char *name);
 void ctl_unit_adopt(const char *name);
 

@@ -18,6 +18,7 @@
 #define SYSFS_DIR	"/sys/class/raft"
 #define SYSFS_SUBDIR	"class/raft"
 #define DEVICE_STOPPED	"the device's group is stopped: see raftctl status on the host"
+#define CANCEL_ADVICE	"it will run, unless you cancel the start with systemctl stop raft@%s"
 
 static int visible(const struct dirent *d)
 {
@@ -227,16 +228,13 @@ static const char *start_command(const char *group)
 	return *group == '-' ? "raftctl up -- " : "raftctl up ";
 }
 
-/*
- * If @group is configured but stopped, print how to start it.  If @group is NULL, do so for every
- * stopped group.  Returns true if anything was printed.
- */
-bool ctl_stopped_tell(const char *group)
+/* Call @tell for @group, or for every group if NULL, if it is configured but does not run. */
+static bool each_stopped(const char *group, void (*tell)(const char *name))
 {
 	char name[RAFT_NAME_LEN];
 	struct dirent **list;
 	int i, n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
-	bool told = false;
+	bool found = false;
 
 	if (n < 0)
 		return false;
@@ -245,11 +243,40 @@ bool ctl_stopped_tell(const char *group)
 		free(list[i]);
 		if ((group && strcmp(group, name)) || !is_stopped(name))
 			continue;
-		ctl_warn("%s is stopped: start it with %s%s", name, start_command(name), name);
-		told = true;
+		tell(name);
+		found = true;
 	}
 	free(list);
-	return told;
+	return found;
+}
+
+static void start_advise(const char *name)
+{
+	if (ctl_unit_is_starting(name, CTL_ADVICE_S))
+		ctl_warn("%s is starting: see systemctl status raft@%s", name, name);
+	else
+		ctl_warn("%s is stopped: start it with %s%s", name, start_command(name), name);
+}
+
+/*
+ * If @group is configured but does not run, say that it is starting, or how to start it.  If @group
+ * is NULL, do so for every such group.  Returns true if anything was printed.
+ */
+bool ctl_stopped_tell(const char *group)
+{
+	return each_stopped(group, start_advise);
+}
+
+static void cancel_advise(const char *name)
+{
+	if (ctl_unit_is_starting(name, CTL_ADVICE_S))
+		ctl_warn("%s is starting: " CANCEL_ADVICE, name, name);
+}
+
+/* For raftctl down --all: name the groups that it has missed, because they are still starting. */
+void ctl_not_stopped_tell(void)
+{
+	each_stopped(NULL, cancel_advise);
 }
 
 /* Print advice when no group runs.  A private network namespace suggests a container. */
@@ -283,6 +310,23 @@ static void confined_explain(void)
 		ctl_warn("no such group here: this " RAFT_DEVICE " serves only the group %s", name);
 }
 
+static void not_running_explain(enum raft_ioc_op op, const char *group)
+{
+	bool is_starting = ctl_unit_is_starting(group, CTL_ADVICE_S);
+
+	if (is_starting && op == RAFT_OP_STOP)
+		ctl_warn("%s is starting, so no such group runs here yet: " CANCEL_ADVICE, group,
+			 group);
+	else if (is_starting)
+		ctl_warn("%s is starting, so no such group runs here yet: see systemctl status raft@%s",
+			 group, group);
+	else if (op == RAFT_OP_STOP)
+		ctl_warn("%s is stopped already, so no such group runs here", group);
+	else
+		ctl_warn("%s is stopped, so no such group runs here: start it with %s%s", group,
+			 start_command(group), group);
+}
+
 /* Explain ENODEV from @op.  @group is NULL if the user named none. */
 void ctl_no_group_explain(enum raft_ioc_op op, const char *group)
 {
@@ -294,11 +338,7 @@ void ctl_no_group_explain(enum raft_ioc_op op, const char *group)
 		return;
 	}
 	if (group && is_stopped(group)) {
-		if (op == RAFT_OP_STOP)
-			ctl_warn("%s is stopped already, so no such group runs here", group);
-		else
-			ctl_warn("%s is stopped, so no such group runs here: start it with %s%s",
-				 group, start_command(group), group);
+		not_running_explain(op, group);
 		return;
 	}
 	fputs("raftctl: ", stderr);

@@ -88,19 +88,25 @@ static bool systemctl(const char *const args[], unsigned int limit_s, int out)
 	return !err && systemctl_wait(pid, args, limit_s);
 }
 
-/* Run a systemctl command that waits for no job.  Returns its output, or "" after a failure. */
-char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT])
+static char *output_within(const char *const args[], unsigned int limit_s,
+			   char text[CTL_SYSTEMCTL_TEXT])
 {
 	int fd = memfd_create("systemctl", MFD_CLOEXEC);
 	ssize_t len = 0;
 
 	if (fd >= 0) {
-		if (systemctl(args, QUERY_S, fd))
+		if (systemctl(args, limit_s, fd))
 			len = pread(fd, text, CTL_SYSTEMCTL_TEXT - 1, 0);
 		close(fd);
 	}
 	text[len > 0 ? len : 0] = '\0';
 	return text;
+}
+
+/* Run a systemctl command that waits for no job.  Returns its output, or "" after a failure. */
+char *ctl_systemctl_output(const char *const args[], char text[CTL_SYSTEMCTL_TEXT])
+{
+	return output_within(args, QUERY_S, text);
 }
 
 static const char *unit_name(const char *prefix, const char *name, char unit[NAME_MAX])
@@ -243,6 +249,25 @@ static bool runs_in(const char *unit)
 	}
 	fclose(in);
 	return found;
+}
+
+/*
+ * Is systemd starting the node, or waiting for the unit's dependencies to do so?  The unit's own
+ * commands get false, because the start waits for them.  Each query may take @limit_s.
+ */
+bool ctl_unit_is_starting(const char *name, unsigned int limit_s)
+{
+	char unit[NAME_MAX], text[CTL_SYSTEMCTL_TEXT];
+	const char *show[4] = { "show", unit, "--property=ActiveState,Job", NULL }, *job;
+	const char *list[4] = { "list-jobs", unit, "--full", NULL };
+
+	if (!ctl_systemd_runs() || runs_in(unit_name("raft", name, unit)))
+		return false;
+	if (strstr(output_within(show, limit_s, text), "ActiveState=activating"))
+		return true;
+	job = strstr(text, "Job=");
+	/* Only the list of jobs tells a start or a restart from a stop. */
+	return job && atoi(job + 4) && strstr(output_within(list, limit_s, text), "start ");
 }
 
 /*

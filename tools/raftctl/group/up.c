@@ -597,9 +597,11 @@ static int ctl_stop(int argc, char **argv)
 				 group);
 	if (group && all)
 		return ctl_usage("%s: expected one of %s and --all", argv[0], group);
-	if (all)
-		return ctl_each_group(group_stop, &transfer);
-	return group_stop(group ? name : NULL, &transfer);
+	if (!all)
+		return group_stop(group ? name : NULL, &transfer);
+	/* In this order, a group that finishes its start meanwhile is either named or stopped. */
+	ctl_not_stopped_tell();
+	return ctl_each_group(group_stop, &transfer);
 }
 
 const struct ctl_command ctl_up_command = {

@@ -75,8 +75,9 @@ static int log_idle_check(const struct leave *l)
 			return CTL_OK;
 		usleep(RELEASE_US);
 	}
-	ctl_warn("%s: %s is in use: if the node runs in another network namespace, run the command there",
-		 l->name, l->place.log);
+	if (!leave_starting_tell(l))
+		ctl_warn("%s: %s is in use: if the node runs in another network namespace, run the command there",
+			 l->name, l->place.log);
 	return CTL_FAILED;
 }
 

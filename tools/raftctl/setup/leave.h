@@ -49,6 +49,7 @@ int leave_group_remove(struct leave *l);
 void leave_group_warn(struct leave *l);
 
 /* leave_units.c */
+bool leave_starting_tell(const struct leave *l);
 int leave_services_stop(struct leave *l);
 void leave_services_restart(struct leave *l);
 void leave_services_warn(const struct leave *l);

@@ -159,6 +159,8 @@ static int cannot_ask_explain(const struct leave *l)
 
 	if (st->state & RAFT_STATUS_REMOVED)
 		return unknown_explain(l);
+	if (leave_starting_tell(l))
+		return CTL_FAILED;
 	/* Advise a start only if a leader answers.  Otherwise it could revive a replaced group. */
 	if (l->fd < 0 && l->is_listed) {
 		ctl_warn("%s: node %u is stopped, but is still a member: start it with raftctl up %s, and repeat the command.  If it cannot start, --force discards it, but does not remove it from the group",

@@ -49,6 +49,16 @@ static bool unit_look(const char *unit, struct unit_state *state)
 	return true;
 }
 
+/* If the node does not run because its unit is still starting, say so and return true. */
+bool leave_starting_tell(const struct leave *l)
+{
+	if (l->fd >= 0 || !ctl_unit_is_starting(l->name, CTL_ADVICE_S))
+		return false;
+	ctl_warn("%s: node %u is starting.  Repeat the command once it runs, or after systemctl stop raft@%s",
+		 l->name, l->conf.node, l->name);
+	return true;
+}
+
 /* This marker tells a rerun that an interrupted leave has stopped @unit. */
 static const char *marker_path(const char *unit, char path[PATH_MAX])
 {

@@ -18,9 +18,12 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "container.h"
+
 #define TIMEOUT_MS	5000
 #define CLUSTER_TIMEOUTS 3	/* --cluster waits for at least so many election timeouts */
 #define POLL_MS		20
+#define UNIT_POLL_MS	500
 #define EXIT_MS		50	/* part of the timeout that is reserved for printing */
 
 struct request {
@@ -29,6 +32,7 @@ struct request {
 	bool json;
 	bool has_timeout;
 	uint64_t deadline;
+	int open_error;		/* of /dev/raft, when the groups were listed */
 	struct check *checks;
 	unsigned int n;
 };
@@ -39,6 +43,7 @@ struct check {
 	char name[RAFT_NAME_LEN];
 	pthread_t thread;
 	bool has_thread;
+	bool is_starting;		/* changes only the text: scripts know the JSON states */
 	uint64_t began;
 	uint64_t elapsed;		/* from @began to just before the last status */
 	struct raft_ioc_status first;	/* the status at @began */
@@ -258,24 +263,53 @@ static int observe(struct check *c, int fd)
 	}
 }
 
-static void *check_run(void *arg)
+/* Check the group once.  Returns false if the node does not run, or has stopped meanwhile. */
+static bool check_running(struct check *c)
 {
-	struct check *c = arg;
 	int fd = raft_ioc_open_for(c->name, O_RDONLY), err;
 
+	c->n_causes = 0;
 	if (fd < 0) {
 		cause_add(c, 0, "NO DEVICE", RAFT_DEVICE ": %s; see raftctl status", strerror(-fd));
-		return NULL;
+		return false;
 	}
+	c->watch = (struct ctl_watch) { };
 	err = raft_ioc_attach(fd, c->name) ?: observe(c, fd);
 	close(fd);
 	if (!err)
-		return NULL;
+		return true;
 	c->n_causes = 0;
-	if (err == -ENODEV || err == -ECANCELED)
-		cause_add(c, 0, "STOPPED", "no such group runs here: see raftctl status");
-	else
+	if (err != -ENODEV && err != -ECANCELED) {
 		cause_add(c, 0, "NO STATUS", "%s", strerror(-err));
+		return true;
+	}
+	cause_add(c, 0, "STOPPED", "no such group runs here: see raftctl status");
+	return false;
+}
+
+/* Wait for a node that systemd is starting.  A stopped node fails at once. */
+static void *check_run(void *arg)
+{
+	struct check *c = arg;
+	struct ctl_health *h = c->causes;
+	uint32_t ms;
+
+	while (!check_running(c)) {
+		if (!ctl_unit_is_starting(c->name, MAX(ms_left(c) / 1000, 1))) {
+			/* The start may have finished just before systemd answered. */
+			check_running(c);
+			break;
+		}
+		ms = ms_left(c);
+		if (ms <= POLL_MS) {
+			c->is_starting = true;
+			snprintf(h->why, sizeof(h->why),
+				 "no such group runs here yet: see systemctl status raft@%s",
+				 c->name);
+			break;
+		}
+		usleep(MIN(ms - POLL_MS, UNIT_POLL_MS) * 1000);
+	}
 	return NULL;
 }
 
@@ -314,7 +348,8 @@ static void text_print(const struct check *c)
 		ctl_warn("%s: only the leader, node %u, knows the health of the other members: before you stop a node, use --cluster",
 			 c->name, st->leader);
 	for (h = c->causes; h < c->causes + c->n_causes; h++) {
-		printf("%s%s%s: ", c->name, *c->name ? ": " : "", h->word);
+		printf("%s%s%s: ", c->name, *c->name ? ": " : "",
+		       c->is_starting ? "STARTING" : h->word);
 		if (h->node)
 			printf("node %u: ", h->node);
 		puts(h->why);
@@ -383,9 +418,25 @@ static int check_add(const char *name, void *arg)
 	return CTL_OK;
 }
 
+/*
+ * A failure to open /dev/raft decides nothing yet: a starting unit may be about to load the module,
+ * or the user may have only the groups' own devices.
+ */
+static int checks_add_running(struct request *r)
+{
+	int fd = raft_ioc_open(O_RDONLY);
+
+	if (fd < 0) {
+		r->open_error = fd;
+		return rko_module_is_loaded() ? ctl_each_sysfs_group(check_add, r) : CTL_OK;
+	}
+	close(fd);
+	return ctl_each_group(check_add, r);
+}
+
 static int checks_add_all(struct request *r)
 {
-	int code = ctl_each_group(check_add, r);
+	int code = checks_add_running(r);
 	struct dirent **list = NULL;
 	int i, n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
 	char name[RAFT_NAME_LEN];
@@ -439,6 +490,8 @@ static int health_run(int argc, char **argv)
 	r.deadline = raft_clock_ns() + (ms - MIN(ms / 10, EXIT_MS)) * RAFT_NS_PER_MS;
 	code = group ? check_add(group, &r) : checks_add_all(&r);
 	code = checks_run(&r) ?: code;
+	if (code && r.open_error)
+		ctl_fail(RAFT_OP_OPEN, r.open_error, NULL, NULL);
 	free(r.checks);
 	return code ? CTL_FAILED : CTL_OK;
 }

@@ -62,6 +62,8 @@ t_device_user() {
 	is "$(as_nobody "$TMP/raftctl" propose -g a --result 5)" 5 "the result"
 	as_nobody "$TMP/raftctl" top a | grep leader
 	as_nobody "$TMP/raftctl" health a
+	as_nobody "$TMP/raftctl" health >"$TMP/out"
+	is "$(<"$TMP/out")" "a: healthy" "health without a name"
 	for words in 'tail b --no-follow' 'propose -g b x' 'set b Priority=1' 'down b' 'down a' 'propose x'; do
 		# shellcheck disable=SC2086
 		refused 1 'for root only' as_nobody "$TMP/raftctl" $words
