@@ -22,7 +22,7 @@
  * @members: the members, as this node knows them
  * @n_members: number of @members
  * @removed: the node's removal is known to have committed
- * @is_listed: a leader has answered the last query, and lists this node as a member
+ * @listed: this node in the leader's answer to the last query.  The id is 0 if it is not there
  * @lacks_keys: the key file is unusable, which has been reported
  * @keeper_lock: keeps raftctl lead from starting, or -1
  */
@@ -38,7 +38,7 @@ struct leave {
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 	unsigned int n_members;
 	bool removed;
-	bool is_listed;
+	struct raft_ioc_member listed;
 	bool lacks_keys;
 	int keeper_lock;
 };

@@ -115,14 +115,15 @@ static bool leader_query(const struct leave *l, struct join *j, struct join_repl
 static bool leader_confirms(struct leave *l)
 {
 	struct join j = { .listen.port = l->conf.listen.port, .started_ns = raft_clock_ns() };
+	const struct raft_ioc_member *listed;
 	struct join_reply reply;
 	bool answers, confirms;
 
 	l->lacks_keys = l->lacks_keys || setup_token_from_conf(&l->conf, &j.token);
 	answers = !l->lacks_keys && leader_query(l, &j, &reply);
-	l->is_listed = answers && join_member(&reply.group, l->conf.node);
-	confirms = answers && !l->is_listed &&
-		   join_send_removal(&j, l->conf.node, &reply) == -ENOENT;
+	listed = answers ? join_member(&reply.group, l->conf.node) : NULL;
+	l->listed = listed ? *listed : (struct raft_ioc_member){ };
+	confirms = answers && !listed && join_send_removal(&j, l->conf.node, &reply) == -ENOENT;
 	raft_keyring_wipe(&j.token.ring);
 	return confirms;
 }
@@ -153,23 +154,47 @@ static int unknown_explain(const struct leave *l)
 	return CTL_UNKNOWN;
 }
 
+static int last_voter_explain(const struct leave *l)
+{
+	ctl_warn("%s: node %u is the last voter that stores commands.  To end the group, add --force",
+		 l->name, l->conf.node);
+	return CTL_FAILED;
+}
+
+/* Never advise a start here: the stale copies of a majority would resume a second history. */
+static int moved_explain(const struct leave *l)
+{
+	char address[RAFT_ADDR_STRLEN];
+
+	ctl_warn("%s: the group has node %u at %s, which is not this machine.  If the node has moved there, this is a stale copy that must not run: add --force to discard it",
+		 l->name, l->conf.node, ctl_address_text(&l->listed, address));
+	ctl_warn("%s: if raftctl top on the leader shows that nothing answers there, remove the node on the leader, and repeat the command",
+		 l->name);
+	return CTL_FAILED;
+}
+
 static int cannot_ask_explain(const struct leave *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
 
 	if (st->state & RAFT_STATUS_REMOVED)
 		return unknown_explain(l);
+	if (l->listed.id && !raft_addr_is_local(&l->listed))
+		return moved_explain(l);
 	if (leave_starting_tell(l))
 		return CTL_FAILED;
 	/* Advise a start only if a leader answers.  Otherwise it could revive a replaced group. */
-	if (l->fd < 0 && l->is_listed) {
+	if (l->fd < 0 && l->listed.id)
 		ctl_warn("%s: node %u is stopped, but is still a member: start it with raftctl up %s, and repeat the command.  If it cannot start, --force discards it, but does not remove it from the group",
 			 l->name, l->conf.node, l->name);
-		return CTL_FAILED;
-	}
-	ctl_warn("%s: node %u %s, so it cannot ask for its removal.  " FORCE_ADVICE, l->name,
-		 l->conf.node, l->fd < 0 ? "is stopped" : st->failed ? "has failed" :
-		 st->state & RAFT_STATUS_MEMBER ? "knows no leader" : "has not joined");
+	else
+		ctl_warn("%s: node %u %s, so it cannot ask for its removal.  " FORCE_ADVICE,
+			 l->name, l->conf.node,
+			 l->fd < 0 ? "is stopped" : st->failed ? "has failed" :
+			 st->state & RAFT_STATUS_MEMBER ? "knows no leader" : "has not joined");
+	if (l->listed.id)
+		ctl_warn("%s: to leave no dead member behind, run raftctl member remove %s %u on another member, and repeat the command here",
+			 l->name, l->name, l->conf.node);
 	return CTL_FAILED;
 }
 
@@ -186,11 +211,8 @@ int leave_group_check(struct leave *l)
 	}
 	if (code || l->removed)
 		return code;
-	if (is_last_full_voter(l)) {
-		ctl_warn("%s: node %u is the last voter that stores commands.  To end the group, add --force",
-			 l->name, l->conf.node);
-		return CTL_FAILED;
-	}
+	if (is_last_full_voter(l))
+		return last_voter_explain(l);
 	if (can_ask(&l->snap.st) &&
 	    ctl_stop_check(l->fd, &l->snap, "remove the dead ones with raftctl member remove"))
 		return CTL_FAILED;
@@ -222,6 +244,9 @@ static int refusal_explain(const struct leave *l, const struct raft_ioc_members 
 {
 	int code = ctl_outcome(RAFT_OP_MEMBERS, result->outcome, error, l->name);
 
+	/* Without a witness, EDOM means that the other voters have left since the check. */
+	if (error == -EDOM && count_with_self(l, RAFT_MEMBER_WITNESS) == l->n_members)
+		return last_voter_explain(l);
 	if (error == -EDOM)
 		ctl_warn("%s: let a witness leave first", l->name);
 	else

@@ -226,3 +226,32 @@ t_leave_stopped() {
 	members_are 1 "1 voter 2 voter"
 }
 t "a stopped member is told to start and leave, but only if its group has a leader" t_leave_stopped
+
+t_leave_stale_copy() {
+	local i
+	three
+	stop 3
+	cp -a "$TMP/node3" "$TMP/node4"
+	for i in 4 1 2; do on $i renumber g 3=10.77.0.4; done
+	sleep 5
+	stays 3 1 'node 3 at 10.77.0.4:7000.*stale copy.*--force'
+	! grep 'raftctl up' "$TMP/err" || fail "the advice starts a stale copy"
+	leaves 3 --force
+	members_are 4 "1 voter 2 voter 3 voter"
+}
+t "the old machine of a node that has moved is told to discard its copy" t_leave_stale_copy 4
+
+t_leave_dead_disk() {
+	create --force
+	joins 2
+	part log 0 1
+	joins 3 --log /dev/mapper/log
+	dmsetup wipe_table log
+	ctl 1 propose kept
+	until_true node_failed 3
+	stays 3 1 'has failed'
+	on_machine 1 "$(grep -oP 'raftctl member remove g \d+' "$TMP/err")"
+	on 3 leave g
+	members_are 1 "1 voter 2 voter"
+}
+t "a node with a dead disk leaves by the advice, and does not stay a voter" t_leave_dead_disk

@@ -92,3 +92,25 @@ t_unit_leave_unknown() {
 	unit_is 2 inactive raft-lead@demo
 }
 t "after an unknown outcome, leave names the units that stay stopped" t_unit_leave_unknown 2
+
+# slow_service I: runs a service on machine I that needs 20 s to stop, and logs to $TMP/events.
+slow_service() {
+	cat >"$TMP/service" <<-EOF
+		trap 'sleep 20; echo stop >>$TMP/events; exit' TERM
+		echo start >>$TMP/events
+		sleep infinity & wait
+	EOF
+	at "$1" "raftctl lead demo --enable -- /bin/sh $TMP/service"
+	until_true test -s "$TMP/events"
+}
+
+t_unit_leave_overtaken() {
+	demo 2
+	slow_service 1
+	(sleep 3; at 2 'raftctl leave demo') &
+	refused 1 'last voter' systemd_on 1 'raftctl leave demo'
+	wait $!
+	grep 'Stopped raft-lead' "$TMP/out"
+	! grep 'let a witness' "$TMP/err" || fail "the group has no witness"
+}
+t "when all nodes leave at once, the last one is told how to end the group" t_unit_leave_overtaken 2
