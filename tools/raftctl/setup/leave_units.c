@@ -15,6 +15,7 @@ enum unit { KEEPER, ETCD, BACKUP_TIMER, BACKUP, WAITER, NODE, UNITS };
 
 struct unit_state {
 	bool runs;	/* It is active, starting or stopping. */
+	bool stopping;
 	bool failed;
 	bool enabled;
 };
@@ -43,6 +44,7 @@ static bool unit_look(const char *unit, struct unit_state *state)
 		ctl_warn("systemctl show %s failed, so that unit may still run", unit);
 		return false;
 	}
+	state->stopping = strstr(text, "ActiveState=deactivating");
 	state->failed = strstr(text, "ActiveState=failed");
 	state->runs = !state->failed && !strstr(text, "ActiveState=inactive");
 	state->enabled = strstr(text, "UnitFileState=enabled");
@@ -90,11 +92,24 @@ static int fence_check(const struct leave *l)
 	return CTL_OK;
 }
 
+/*
+ * A service may take long to stop with its unit, as after an interrupted leave.  That stop cannot
+ * be taken back, and ctl_service_exclude() finds any process that survives it.
+ */
+static int stuck_check(const struct leave *l)
+{
+	struct unit_state state;
+	char unit[NAME_MAX];
+
+	if (!unit_look(unit_name(l, KEEPER, unit), &state))
+		return CTL_FAILED;
+	return state.stopping ? CTL_OK : ctl_service_stuck_check(l->name, l->conf.node);
+}
+
 int leave_services_stop(struct leave *l)
 {
-	return ctl_service_stuck_check(l->name, l->conf.node) ?: service_stop(l, KEEPER) ?:
-	       fence_check(l) ?: ctl_service_exclude(l->name, l->conf.node, &l->keeper_lock) ?:
-	       service_stop(l, ETCD);
+	return stuck_check(l) ?: service_stop(l, KEEPER) ?: fence_check(l) ?:
+	       ctl_service_exclude(l->name, l->conf.node, &l->keeper_lock) ?: service_stop(l, ETCD);
 }
 
 /*

@@ -114,3 +114,14 @@ t_unit_leave_overtaken() {
 	! grep 'let a witness' "$TMP/err" || fail "the group has no witness"
 }
 t "when all nodes leave at once, the last one is told how to end the group" t_unit_leave_overtaken 2
+
+t_unit_leave_repeated() {
+	demo 2
+	slow_service 1
+	refused 124 '' systemd_on 1 'timeout -v -s INT 3 raftctl leave demo'
+	unit_is 1 deactivating raft-lead@demo
+	at 1 'raftctl leave demo'
+	is "$(xargs <"$TMP/events")" "start stop" "the service's events"
+	no_unit_remains 1
+}
+t "a leave that is repeated during the service's slow stop waits for it" t_unit_leave_repeated 2
