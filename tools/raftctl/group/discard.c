@@ -74,13 +74,14 @@ bool ctl_discard_is_shared(const char *name, const char *path)
 	return shared;
 }
 
-/* Has this machine left the group @name? If so, @place has its former node id. */
-bool ctl_discard_is_noted(const char *name, struct ctl_place *place)
+/* Has this machine left the group @name, and started no node of that name since? */
+bool ctl_discard_is_noted(const char *name)
 {
+	struct ctl_place place;
 	struct raft_conf conf;
 
 	raft_conf_init(&conf, name);
-	return ctl_place_read_own(&conf, place) && place->left;
+	return ctl_place_read_own(&conf, &place) && place.left;
 }
 
 static void file_print(const char *name, const char *path)

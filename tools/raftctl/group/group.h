@@ -82,7 +82,7 @@ int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_
 void ctl_discard_find_node(struct raft_conf *conf);
 void ctl_discard_load(struct raft_conf *conf, const char *name, const char *file);
 bool ctl_discard_is_shared(const char *name, const char *path);
-bool ctl_discard_is_noted(const char *name, struct ctl_place *place);
+bool ctl_discard_is_noted(const char *name);
 void ctl_discard_advise(const char *name, const char *file);
 int ctl_recovery_check(const char *name);
 

@@ -281,7 +281,7 @@ static void instructions_print(const struct creation *c, bool enabled)
 
 static int group_create(struct creation *c)
 {
-	bool enabled = false;
+	bool enabled = false, had_left = ctl_discard_is_noted(c->conf.name);
 	sigset_t before;
 	int code;
 
@@ -309,6 +309,8 @@ static int group_create(struct creation *c)
 	ctl_changed();
 	if (!c->opt->fill && !c->opt->retain_bytes)
 		capacity_tell(c);
+	if (had_left)
+		setup_units_remind(c->conf.name);
 	instructions_print(c, enabled);
 	/* If printing the join token failed, keep the draft, so that a rerun prints it again. */
 	if (ctl_written())

@@ -252,6 +252,23 @@ static int args_parse(struct join_args *args, int argc, char **argv)
 	return CTL_OK;
 }
 
+static int join_run(struct join *j)
+{
+	bool had_left = ctl_discard_is_noted(j->conf.name);
+	int code;
+
+	j->conf.log_size = j->args.log_size ?: j->conf.log_size;
+	j->started_ns = raft_clock_ns();
+	if (!join_describes_node(&j->conf) && ctl_place_is_own_conf(j->conf.name, j->path))
+		code = join_with_shared_file(j);
+	else
+		code = join_machine(j);
+	/* Remind after a timeout too, because the repeated command finds no note of the leave. */
+	if (had_left && ctl_group_runs(j->conf.name))
+		setup_units_remind(j->conf.name);
+	return code;
+}
+
 /* raftctl join NAME|FILE HOST[:PORT] [OPTION...] */
 static int ctl_join(int argc, char **argv)
 {
@@ -262,14 +279,7 @@ static int ctl_join(int argc, char **argv)
 	       credentials_read(&j) ?: addresses_read(&j);
 	if (!code && j.has_token)
 		code = token_check(&j);
-	if (!code) {
-		j.conf.log_size = j.args.log_size ?: j.conf.log_size;
-		j.started_ns = raft_clock_ns();
-		if (!join_describes_node(&j.conf) && ctl_place_is_own_conf(j.conf.name, j.path))
-			code = join_with_shared_file(&j);
-		else
-			code = join_machine(&j);
-	}
+	code = code ?: join_run(&j);
 	raft_keyring_wipe(&j.token.ring);
 	free(j.text);
 	return code;

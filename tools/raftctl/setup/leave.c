@@ -33,14 +33,12 @@ static bool conf_find(struct leave *l)
 
 static int no_conf_explain(const char *name)
 {
-	struct ctl_place place;
-
 	if (ctl_group_runs(name)) {
 		ctl_warn("%s: the node has no configuration in %s, so its files are unknown: use raftctl member remove, and then raftctl down",
 			 name, RAFT_CONF_DIR);
 		return CTL_FAILED;
 	}
-	if (ctl_discard_is_noted(name, &place)) {
+	if (ctl_discard_is_noted(name)) {
 		printf("This machine has already left group %s.\n", name);
 		return CTL_OK;
 	}
