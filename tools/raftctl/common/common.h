@@ -156,6 +156,7 @@ bool ctl_systemd_runs(void);
 bool ctl_systemctl_unit(const char *name, const char *verb, const char *unit, const char *option);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
 bool ctl_unit_is_enabled(const char *name);
+bool ctl_backup_timer_is_enabled(const char *name);
 bool ctl_unit_is_starting(const char *name, unsigned int limit_s);
 void ctl_unit_start(const char *name);
 void ctl_unit_adopt(const char *name);

@@ -124,7 +124,8 @@ static void lag_health(const struct ctl_watch *w, unsigned int i, struct ctl_hea
 	sent = p->flags & RAFT_PEER_REPLICATE &&
 	       (p->next > m->index || (p->inflight && p->match == m->match));
 	if (sent)
-		trouble(h, "SLOW DISK", "it gets entries, but its disk takes %s or more for them",
+		trouble(h, "SLOW DISK",
+			"it gets entries, but its disk takes %s or more for them, or its link is slow: raftctl top there shows the disk's time",
 			time);
 	else
 		trouble(h, "LAGS", "it lacks %llu entries, and lags by %s or more",

@@ -167,17 +167,28 @@ bool ctl_systemctl(const char *verb, const char *prefix, const char *name)
 	return ctl_systemctl_unit(name, verb, unit_name(prefix, name, unit), NULL);
 }
 
-/* Does systemd run here, and start the group at boot? */
-bool ctl_unit_is_enabled(const char *name)
+static bool is_enabled(const char *prefix, const char *name, const char *type)
 {
 	char pattern[PATH_MAX];
 	glob_t links;
 
-	snprintf(pattern, sizeof(pattern), "/etc/systemd/system/*.wants/raft@%s.service", name);
+	snprintf(pattern, sizeof(pattern), "/etc/systemd/system/*.wants/%s@%s.%s", prefix, name,
+		 type);
 	if (!ctl_systemd_runs() || glob(pattern, 0, NULL, &links))
 		return false;
 	globfree(&links);
 	return true;
+}
+
+/* Does systemd run here, and start the group at boot? */
+bool ctl_unit_is_enabled(const char *name)
+{
+	return is_enabled("raft", name, "service");
+}
+
+bool ctl_backup_timer_is_enabled(const char *name)
+{
+	return is_enabled("raft-backup", name, "timer");
 }
 
 /* Return the units that these @properties of raft@NAME list, separated by spaces. */

@@ -245,19 +245,20 @@ static int group_begin(const struct creation *c)
 	return code;
 }
 
-/* Print about how many small commands fit into the log. Without batching, each takes a block. */
+/* Print about how many small commands the log holds. Without batching, each takes a block. */
 static void capacity_tell(const struct creation *c)
 {
+	uint64_t commands, scale = 1, retained = c->opt->retain_bytes;
 	uint32_t block = ctl_identity_block(c->storage.path[0]);
 	struct ctl_snapshot snap;
-	uint64_t commands, scale = 1;
 
 	if (!block || ctl_look(c->conf.name, &snap))
 		return;
-	for (commands = snap.st.log_room / block; commands >= 100; commands /= 10)
+	for (commands = (retained ?: snap.st.log_room) / block; commands >= 100; commands /= 10)
 		scale *= 10;
-	ctl_warn("%s: about %ju small commands fit; without a state machine, use create --retain SIZE",
-		 c->conf.name, (uintmax_t)(commands * scale));
+	ctl_warn("%s: about %ju small commands %s", c->conf.name, (uintmax_t)(commands * scale),
+		 retained ? "are retained" :
+			    "fit; without a state machine, use create --retain SIZE");
 }
 
 static void instructions_print(const struct creation *c, bool enabled)
@@ -307,7 +308,7 @@ static int group_create(struct creation *c)
 	if (code)
 		return code;
 	ctl_changed();
-	if (!c->opt->fill && !c->opt->retain_bytes)
+	if (!c->opt->fill)
 		capacity_tell(c);
 	if (had_left)
 		setup_units_remind(c->conf.name);

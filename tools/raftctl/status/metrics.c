@@ -295,20 +295,27 @@ static void services_print(FILE *out, const struct metric *m, const struct group
 }
 
 /*
- * Export whether the last backup failed. raft-backup@.service creates NAME.backup-failed after any
- * failure, even one that kept raftctl from running.
+ * raft-backup@.service creates NAME.backup-failed after any failure, even one that kept raftctl
+ * from running.  Only a success deletes the file.  A witness has no commands and never succeeds, so
+ * there the failure ends when the timer is disabled.
  */
+static bool backup_has_failed(const struct raft_ioc_status *st)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "/run/raft/%s.backup-failed", st->name);
+	return !access(path, F_OK) &&
+	       (!(st->member_flags & RAFT_MEMBER_WITNESS) || ctl_backup_timer_is_enabled(st->name));
+}
+
 static void backups_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap;
-	char path[PATH_MAX];
 
 	head_print(out, "raft_backup_failed", "1 if the last run of raft-backup@ has failed.");
-	for (snap = all->snap; snap < all->snap + all->n; snap++) {
-		snprintf(path, sizeof(path), "/run/raft/%s.backup-failed", snap->st.name);
+	for (snap = all->snap; snap < all->snap + all->n; snap++)
 		fprintf(out, "raft_backup_failed{group=\"%s\",node=\"%u\"} %d\n", snap->st.name,
-			snap->st.node_id, !access(path, F_OK));
-	}
+			snap->st.node_id, backup_has_failed(&snap->st));
 }
 
 static bool group_runs(const struct groups *all, const char *name)

@@ -41,6 +41,17 @@ t_create_capacity() {
 }
 t "a plain create says how many commands fit" t_create_capacity 1
 
+t_create_retained_count() {
+	local n kept
+	refused 0 'small commands are retained' create --force --retain 128K
+	n=$(grep -oP 'about \K\d+' "$TMP/err")
+	seq $((n * 20)) | propose g 1 -q -J 1
+	sleep 5
+	kept=$(raft_log g 1 | wc -l)
+	((kept >= n * 9 / 10 && kept < n * 3)) || fail "$kept commands are retained, not about $n"
+}
+t "create --retain says how many commands are retained" t_create_retained_count 1
+
 t_set_retention_lapses() {
 	create --force
 	refused 0 'until the node restarts.*/etc/raft/g.conf' on 1 set g RetainEntries=10

@@ -114,6 +114,17 @@ t_recipe_backup_fails() {
 }
 t "a failed scheduled backup alerts until one succeeds" t_recipe_backup_fails 1
 
+t_recipe_backup_on_witness() {
+	local metric='systemctl start raft-metrics; grep ^raft_backup_failed /var/lib/prometheus/node-exporter/raft.prom'
+	demo 1
+	systemd_boot 2
+	at 2 'raftctl join demo 10.77.0.1 --witness; systemctl enable --now raft-backup@demo.timer' <"$TMP/token"
+	refused 1 failed systemd_on 2 'systemctl start raft-backup@demo'
+	at 2 "$metric" | grep ' 1$'
+	at 2 "systemctl disable --now raft-backup@demo.timer; $metric" | grep ' 0$'
+}
+t "a witness's failed backup is reported until its timer is disabled" t_recipe_backup_on_witness 2
+
 t_recipe_leader_target() {
 	local i
 	demo 2
