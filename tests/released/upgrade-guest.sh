@@ -868,6 +868,27 @@ t_renumber() {
 lists_address() { [[ $(ctl "$1" member list g) == *"$2:"* ]]; }
 t "a released module refuses renumber, and learns the new address from the log" t_renumber
 
+t_cluster_gate() {
+	local i
+	start today today released
+	programs 3 today
+	ctl 1 transfer -g g 1
+	ctl 1 health g --cluster
+	if [[ $RELEASED == @(24b59c5|094d15e|6c57f27) ]]; then
+		refused 1 'needs the module of version 0.2' eval 'ctl 3 health g --cluster >&2'
+		refused 1 'SILENT: node 3' eval 'ctl 2 health g --cluster >&2'
+		ctl 1 transfer -g g 3
+		ctl 3 health g --strict
+		return
+	fi
+	for i in 2 3; do ctl $i health g --cluster; done
+	ctl 1 transfer -g g 3
+	for i in 2 3; do ctl $i health g --cluster; done
+	raft_down g 1
+	refused 1 'SILENT: node 1' eval 'ctl 2 health g --cluster >&2'
+}
+t "health --cluster works in a mixed group, and fails beside a module before 0.2" t_cluster_gate
+
 # mixed_group [raft_conf options]: starts three nodes. Node 1 leads; only node 3 runs the release.
 mixed_group() {
 	installed 1 today
