@@ -82,7 +82,7 @@ start() {
 	leader=$(raft_wait_leader g $all)
 }
 
-# change I VERSION: upgrades or downgrades node I as releases.rst describes. The tools change first,
+# change I VERSION: upgrades or downgrades node I as the runbook describes. The tools change first,
 # so each version's tools also run against the other version's module.
 change() {
 	echo "node $1: $2"

@@ -442,7 +442,8 @@ static int checks_add_all(struct request *r)
 	char name[RAFT_NAME_LEN];
 
 	if (n < 0 && errno != ENOENT) {
-		ctl_warn(RAFT_CONF_DIR ": %s: name the group to check", strerror(errno));
+		ctl_warn(RAFT_CONF_DIR ": %s: name the group to check.  This check fails, because it could miss a stopped group",
+			 strerror(errno));
 		return CTL_FAILED;
 	}
 	for (i = 0; i < n; i++) {

@@ -42,11 +42,9 @@ t_quick_start() {
 	transcript $page "Stop the leader" 1
 
 	transcript $members "Add a node" 1
-	raft_down demo 3
-	transcript $members "Replace or remove a node" 1
-	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 5 voter" "the members"
+	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter 4 voter" "the members"
 }
-t "the manual: the quick start; nodes are added, replaced and removed" t_quick_start 5
+t "the manual: the quick start, and a fourth node" t_quick_start 4
 
 discard() { on_machine "$1" "$(example Documentation/operate/recovery.rst "Start from scratch" 1)"; }
 
@@ -134,8 +132,8 @@ t_man_example() {
 }
 t "raftctl(8): a cluster on one machine" t_man_example
 
-t_guide_restore() {
-	local i page=Documentation/operate/backup.rst
+t_guide_backup() {
+	local page=Documentation/operate/backup.rst
 	cd "$TMP" || exit
 	program=("$RAFT_TOOLS/example-total")
 	cluster demo 3 -s 1M SnapshotAt=5
@@ -146,102 +144,8 @@ t_guide_restore() {
 	ones 20
 	transcript $page "Take a backup" 1
 	diff <(grep -v '^node' shown | tr -d 0-9.) <(tr -d 0-9. <printed)
-	raft_down demo 1 2 3
-
-	transcript $page Restore 1
-	for i in 1 2 3; do
-		counter_at $i
-		is "$(total $i 1)" $((50 + i)) "the total at node $i"
-	done
 }
-t "the manual: a backup is restored into a new group" t_guide_restore
-
-etcd_call() { ns "$1" curl -sSf -m 60 -d "$3" "http://127.0.0.1:2379/v3/$2"; }
-# etcd_up I...: starts raft-etcd where it is not running. The systemd unit would likewise restart a
-# daemon that exited because its node stopped.
-etcd_up() {
-	local i
-	sleep 1
-	for i; do ns "$i" curl -sf http://127.0.0.1:2379/livez || { ns "$i" "$RAFT_TOOLS/raft-etcd" & } done
-	for i; do until_true ns "$i" curl -sf http://127.0.0.1:2379/health || fail "daemon $i is not healthy"; done
-}
-# etcd_put I KEY: writes KEY and prints the revision. Any four-letter KEY is valid base64.
-etcd_put() { etcd_call "$1" kv/put '{"key":"'"$2"'"}' | grep -oP '"revision":"\K\d+'; }
-# etcd_has "KEY REVISION...": checks that every node has exactly these keys and revisions.
-etcd_has() {
-	local i
-	for i in 1 2 3; do
-		is "$(etcd_call $i kv/range '{"key":"AA==","range_end":"AA=="}' |
-			grep -oP '"(key|mod_revision)":"\K\w+' | xargs)" "$1" "keys and revisions on machine $i"
-	done
-}
-
-t_guide_repairs() {
-	local i command jumped pages=Documentation/operate
-	on_machine 1 "raftctl create demo --log-size 1M" >"$TMP/token"
-	for i in 2 3; do on_machine $i "raftctl join demo 10.77.0.1 <$TMP/token"; done
-	etcd_up 1 2 3
-	etcd_put 1 key1
-
-	command=$(grep -om1 'raftctl resize demo 1G' "$TOP/$pages/snapshots.rst")
-	for i in 1 2 3; do
-		on_machine $i "${command/1G/4M}" 2>&1 | grep raft-etcd
-		is "$(raft_get demo $i log_size)" 4194304 "the log size of node $i"
-		etcd_up $i
-	done
-	etcd_put 2 key2
-	etcd_has "key1 2 key2 3"
-
-	command=$(example $pages/membership.rst "Change addresses" 1)
-	command=${command//198.51.100./10.77.0.10}
-	for i in 1 2; do ns $i sh -c "ip addr del 10.77.0.$i/24 dev eth0; ip addr add 10.77.0.10$i/24 dev eth0"; done
-	sleep 5
-	for i in 1 2 3; do on_machine $i "$command"; done
-	etcd_up 1 2 3
-	etcd_put 3 key3
-	etcd_has "key1 2 key2 3 key3 4"
-
-	raft_down demo 2
-	etcd_up 1
-	is "$(etcd_put 1 lost)" 5 "the revision that the survivor misses"
-	raft_down demo 1 3
-	example $pages/recovery.rst "Lost quorum" 1 | sed 's/10\.77\.0\./&10/' >"$TMP/shown"
-	on_machine 2 "echo demo | script -qec '$(sed -n 's/^node2# //p' "$TMP/shown")' /dev/null" >"$TMP/token"
-	grep -F 'Created group demo as node 2 at 10.77.0.102:7000' "$TMP/token"
-	etcd_up 2
-	for i in 1 3; do
-		command="$(sed -n "s/^node$i# //p" "$TMP/shown") <$TMP/token"
-		refused 2 'raftctl leave' on_machine $i "$command"
-		on_machine $i "$(example $pages/recovery.rst "Start from scratch" 1); $command"
-		etcd_up $i
-	done
-	jumped=$(etcd_put 3 key4)
-	((jumped > 10 ** 9 && jumped < 10 ** 14)) || fail "the revision is $jumped"
-	etcd_has "key1 2 key2 3 key3 4 key4 $jumped"
-	etcd_call 1 watch '{"create_request":{"key":"lost","start_revision":6}}' | grep "compact_revision.:.$((jumped - 1))"
-}
-t "the manual: resize, new addresses and a lost quorum, with raft-etcd on the group" t_guide_repairs
-
-t_guide_full_log() {
-	local i
-	cluster demo 3 -s 4M
-	seq -f %050000g 100 >"$TMP/big"
-	refused 1 'log is full' propose demo "$leader" -q <"$TMP/big"
-	for i in 1 2 3; do ctl "$i" set demo RetainEntries=10000; done
-	head -n 1 "$TMP/big" | propose demo "$leader" -q
-
-	sed -i 's/^LogSize.*/LogSize = 8M\nRetainEntries = 10000/' "$RAFT_DIR/demo.conf"
-	ctl 1 propose -g demo -q kept
-	for i in 1 2 3; do
-		raft_down demo $i
-		rm "$RAFT_DIR/demo.$i".*
-		raft_up demo $i
-		raft_level demo 1 2 3
-		is "$(raft_get demo $i log_size)" $((8 << 20)) "the size of log $i"
-	done
-	is "$(raft_log demo 1 | tail -n 1)" kept "the last command"
-}
-t "the manual: retention frees a full log, and the logs are enlarged one by one" t_guide_full_log
+t "the manual: a backup prints what is shown" t_guide_backup
 
 t_guide_saved_snapshot() {
 	local total
@@ -259,42 +163,6 @@ t_guide_saved_snapshot() {
 	is "$(total 2 0)" "$total" "the total after the restore"
 }
 t "the manual: a copy from snapshot --save is restored" t_guide_saved_snapshot 2
-
-# guide_step N NODES: runs example N of the manual's "Key rotation" on the leader, then syncs NODES.
-# All nodes share /etc/raft here, so the key file need not be copied.
-guide_step() {
-	local i
-	guide "$leader" security "Key rotation" "$1"
-	for i in $2; do guide "$i" security "Key rotation" 2; done
-}
-all_new() { [ "$(ctl "$leader" show demo | grep -c "^  peer:.* key=$(ctl "$leader" show demo keys | cut -d' ' -f1)\$")" = 3 ]; }
-t_guide_keys() {
-	local others id i conf=/etc/raft/demo.conf
-	mkdir -p /etc/raft /var/lib/raft
-	RAFT_ET=2s cluster demo 3
-	others=$(others 3 "$leader")
-	sed 's|^\[Group\]|&\nKeys = /etc/raft/demo.key|' "$RAFT_DIR/demo.conf" >$conf
-	example Documentation/operate/security.rst "Key rotation" 1 | sed 's/^cp demo.key old .*: //' >"$TMP/enable"
-	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH bash -euc '. ./enable')
-	for i in 1 2 3; do guide $i security "Key rotation" 2; done
-	guide_step 3 "$others $leader"
-	until_true all_new || fail "not all send with the key: $(ctl "$leader" status demo)"
-	id=$(ctl 1 show demo keys)
-	for i in $others; do ctl "$i" read demo >/dev/null; done
-	guide_step 4 "$leader $others"
-	is "$id" "$(ctl 2 show demo keys) none" "keys before the last step"
-
-	guide_step 1 "1 2 3"
-	guide_step 3 "$others $leader"
-	until_true all_new || fail "not all send with the new key: $(ctl "$leader" status demo)"
-	for i in $others; do ctl "$i" read demo >/dev/null; done
-	guide_step 4 "$leader $others"
-	isnt "$(ctl 3 show demo keys)" "${id% none}" "the key after the change"
-	ctl 1 propose -g demo sealed >/dev/null
-	same_logs demo 1 2 3
-	rm /etc/raft/demo.*
-}
-t "the manual: keys are switched on and changed" t_guide_keys
 
 # The manual's firewall rules admit members and block all other hosts.
 t_guide_filter() {

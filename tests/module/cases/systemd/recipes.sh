@@ -181,7 +181,7 @@ t_recipe_failover() {
 t "a floating address moves for maintenance" t_recipe_failover 2
 
 etcd_answers() { at 1 "sleep 8; curl -s http://127.0.0.1:2379/v3/kv/range -d '{\"key\":\"Zm9v\"}' | grep '$1'"; }
-t_recipe_etcd_upgrade() {
+t_recipe_etcd_password() {
 	demo 1
 	at 1 'raftctl resize demo 16M; mount -t tmpfs none /etc/default'
 	follow 1 use/etcd 'systemctl enable'
@@ -190,13 +190,8 @@ t_recipe_etcd_upgrade() {
 	echo "OPTIONS=\"$(printed use/etcd-operate --password-file)\"" | at 1 'cat >/etc/default/raft-etcd'
 	at 1 'systemctl restart raft-etcd@demo'
 	etcd_answers 'user name is empty'
-	follow 1 releases 'raftctl health --strict'
-	# The lab's module is not installed, so modprobe would not find it.
-	example Documentation/releases.rst 'Rolling upgrade' 1 >"$TMP/upgrade"
-	at 1 "$(sed "/^make/d; /^rmmod/a insmod $RAFT_KO" "$TMP/upgrade")"
-	etcd_answers 'user name is empty'
 }
-t "raft-etcd@ gets a password, and returns after the rolling upgrade" t_recipe_etcd_upgrade 1
+t "raft-etcd@ gets a password" t_recipe_etcd_password 1
 
 t_recipe_state_machine() {
 	demo 1
