@@ -424,6 +424,7 @@ logwrites() {
 }
 
 drill() { GUESTS=1 STEPS=$(by_tier 12 18 18) tests/drill/run.py "$1"; }
+runbooks() { tests/runbooks/run.sh "t_$1"; }
 drill_harness() { tests/harness/drill_test.sh; }
 poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER" "$1"; }

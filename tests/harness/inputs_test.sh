@@ -60,6 +60,7 @@ docs tests/module/suites/starved-irq.sh preempt-rt
 docs tests/mutants/paper.sh mutants
 docs tests/ports/run.sh ports
 docs tests/released/distinct.py old-tests
+docs tests/runbooks/operator.sh runbooks
 docs tests/tools/commands.sh tools
 docs tests/tools/documents.sh tools
 docs tests/tools/licences.sh tools
@@ -73,6 +74,7 @@ docs tools/sim/picture.py -
 etcd tests/module/suites/history.sh histories upgrade
 harness tests/module/suites/bench-hosts.sh bench-hosts
 released tests/module/mutants.sh module-mutants
+released tests/runbooks/run.sh runbooks
 released tools/bench/count.sh count
 scenarios tests/mutants/paper.sh mutants
 scenarios tests/released/run.sh released

@@ -46,6 +46,7 @@ have_one() {
 	etcd-server) [ -x "$CACHE/etcd/usr/bin/etcd" ] || can_unpack || type -P etcd ;;
 	prometheus) [ -x "$CACHE/promtool" ] || can_unpack || type -P promtool ;;
 	etcd-client) type -P etcdctl ;;
+	ansible-core) type -P ansible-playbook ;;
 	bsdutils) type -P script ;;
 	nodejs) type -P node ;;
 	procps) type -P pgrep ;;

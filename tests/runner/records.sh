@@ -16,6 +16,7 @@ declare -A AREAS=(
 	[mutants]='tests/mutants/tools(\.sh|/.*)'
 	[ports]='tests/ports/.*'
 	[released]='tests/released/(?!versions\.sh|build\.mk).*'
+	[runbooks]='tests/runbooks/.*'
 	[scenarios]='tests/scenarios/.*\.(scn|txt)'
 	[suites]='tests/module/suites/.*'
 	[tools]='tests/tools/(?!lib\.sh).*\.(sh|py|js|yml)'

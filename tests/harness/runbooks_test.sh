@@ -1,0 +1,26 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# runbooks_test.sh - pages.py must notice a runbook that is untested or malformed. TAP on stdout.
+set -u
+cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/harness/lib.sh
+. tests/harness/lib.sh
+
+reboot=Documentation/runbooks/reboot.rst cases=tests/runbooks/cases.sh
+
+# edited FILE SCRIPT: checks a copy of the manual and the cases, after sed has changed FILE.
+edited() {
+	copy Documentation $cases
+	sed -i "$2" "$tmp/tree/$1"
+	tests/runbooks/pages.py check "$tmp/tree/Documentation" "$tmp/tree/$cases"
+}
+
+accepts "the manual as it is" edited $reboot ''
+rejects "a new runbook" "no case follows the runbook 'New'" edited $reboot '$a \\nNew\n===\n\n1. Reboot.'
+rejects "a runbook on another page" 'no case follows' edited Documentation/why.rst '$a \\n#. **On node1**, reboot.'
+rejects "a case that never runs" 'no case follows' edited $cases '/^t .* t_reboot$/d'
+rejects "a step without a machine" 'on which machine' edited $reboot 's/^3\. \*\*On that machine\*\*/3. Now/'
+rejects "a gap in the numbers" 'has the number 8' edited $reboot 's/^7\. /8. /'
+rejects "a command without a prompt" 'neither a transcript' edited $reboot 's/# systemctl reboot/reboot/'
+rejects "no final check" 'last step is no check' edited $reboot '/^7\. /,/healthy/d'
+tap_done

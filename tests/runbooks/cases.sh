@@ -1,0 +1,328 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2034,SC2154,SC2317 # operator.sh reads the variables, and calls the functions
+# cases.sh - the fault and the operator's choices for each runbook. The steps are on its page.
+
+with_scp() {
+	install "$TOP/tests/runbooks/scp.sh" "$SYSTEMD_STAGE/usr/local/sbin/scp"
+	remark "instead of scp: cp between the machines' folders"
+}
+no_service_runs() { is "$(pgrep -cxf "$SERVER")" 0 "web servers on data that nobody has checked"; }
+
+# --- Planned work ------------------------------------------------------------
+
+t_shared_file() {
+	machines 3
+	with_scp
+	SCOPE=(web) CHOICE=([64M]=$LOG_SIZE [PROGRAM]=$SERVER)
+	follow shared-file 'Form the group'
+	SCOPE=(store) CHOICE[0x1234abcd]=0x5678
+	follow shared-file 'Form the group'
+	verify
+}
+t "deploy from one shared file" t_shared_file
+
+t_reboot() {
+	machines 3
+	kernel_install
+	deploy
+	# The operator logs in to machine 2 before its network is online.
+	unit_file 2 wait-online.service '[Unit]' Before=network-online.target '[Service]' Type=oneshot 'ExecStart=sleep 3'
+	at 2 'systemctl -q add-wants network-online.target wait-online.service'
+	substitute 'systemctl reboot' restart_machine "systemd stops all units, and boots again on the same kernel"
+	ONLINE=1
+	follow reboot 'Reboot the machines'
+	verify
+}
+t "rolling reboot" t_reboot
+
+t_upgrade() {
+	local i
+	insmod "$RELEASED_KO"
+	machines 3
+	for i in 1 2 3; do
+		at $i "mount --bind /dev/raft_released /dev/raft; mount --bind $RELEASED_TOOLS /usr/local/sbin"
+	done
+	deploy
+	refused 4 'no such group' ctl 1 status web
+	install_packages() { at "$1" "umount -l /usr/local/sbin; systemctl daemon-reload; systemctl try-restart 'raft-etcd@*'"; }
+	unload_module() {
+		is "$(at "$1" 'ls /sys/class/raft_released && { find /proc/[0-9]*/fd -lname /dev/raft 2>/dev/null; echo idle; }')" \
+			idle "the old module on machine $1"
+		at "$1" 'umount /dev/raft'
+	}
+	substitute 'apt install ./raft-*.deb' install_packages "today's programs replace the last release's, and raft-etcd restarts"
+	substitute 'rmmod raft' unload_module "both modules are loaded, and the machine's unused /dev/raft changes to today's"
+	ONLINE=1 ORDER=(2 3 1)
+	follow upgrade 'Upgrade the machines'
+	until_true rmmod raft_released
+	verify
+}
+t "rolling upgrade from the last release" t_upgrade
+
+# has_new_key GROUP OLD: all machines have the same single key, which is not OLD.
+has_new_key() {
+	local i key
+	key=$(ctl 1 show "$1" keys)
+	[[ $key =~ ^[0-9a-f]{8}$ && $key != "$2" ]] || fail "the keys of $1 are $key"
+	for i in 2 3; do is "$(ctl $i show "$1" keys)" "$key" "the keys on machine $i"; done
+}
+
+t_rotate_key() {
+	local i old terms
+	machines 3
+	with_scp
+	deploy
+	# The group "store" follows the exception for a group without a key.
+	for i in 1 2 3; do at $i 'echo none >/etc/raft/store.key; raftctl sync store --force'; done
+	lead_from 2
+	old=$(ctl 1 show web keys) terms=$(raft_get web 2 term; raft_get store 2 term)
+	ONLINE=1 SCOPE=(web)
+	follow rotate-key 'Change the key'
+	has_new_key web "$old"
+	SCOPE=(store)
+	follow rotate-key 'Change the key'
+	has_new_key store none
+	is "$(raft_get web 2 term; raft_get store 2 term)" "$terms" "the terms"
+	verify
+}
+t "rotate the key, and turn encryption on" t_rotate_key
+
+t_change_addresses() {
+	machines 3
+	deploy
+	# Machine 2 also reboots, so its units are waiting for the old address.
+	move() { set_address "$1" "192.0.2.10$1"; [ "$1" = 1 ] || { restart_machine "$1"; sleep 5; }; }
+	WHO=(['each moving machine']='1 2' ['each other machine']=3) HAND[2]=move
+	follow change-addresses 'Renumber the nodes'
+	verify
+}
+t "change the addresses of a majority" t_change_addresses
+
+four_with_service_on_4() {
+	machines 4
+	MEMBERS=(1 2 3 4)
+	deploy
+	lead_from 4
+	serves 4
+	MEMBERS=(1 2 3) ONLINE=1
+}
+
+t_remove() {
+	four_with_service_on_4
+	follow remove-machine 'Remove it now'
+	at 4 'grep "^raft_member{.* 0$" /var/lib/prometheus/node-exporter/raft.prom'
+	restart_machine 4
+	verify
+}
+t "remove the machine that has the service" t_remove 4
+
+t_remove_at_shutdown() {
+	four_with_service_on_4
+	substitute 'systemctl poweroff' systemd_shutdown "systemd stops all units, and is killed"
+	follow remove-machine 'Remove it at its shutdown'
+	systemd_boot 4
+	at 4 'sleep 5; raftctl leave web; raftctl leave store'
+	verify
+}
+t "remove a machine at its shutdown" t_remove_at_shutdown 4
+
+# --- One machine has failed --------------------------------------------------
+
+t_replace_machine() {
+	machines 4
+	with_scp
+	deploy
+	lead_from 3
+	power_cut 3
+	MEMBERS=(1 2 4) ONLINE=1
+	follow replace-machine 'Replace the dead machine'
+	verify
+}
+t "replace a dead machine" t_replace_machine 4
+
+t_replace_disk() {
+	part disk 0 24
+	mkfs.ext4 -q /dev/mapper/disk
+	mount -m /dev/mapper/disk "$TMP/node3/lib"
+	machines 3
+	deploy
+	dmsetup wipe_table disk
+	clients_write 1
+	patiently grep -qx disk "$RAFT_SYSFS/3/class/raft/store/failed"
+	swap_disk() { systemd_shutdown 3; umount "$TMP/node3/lib"; systemd_boot 3; unit_gets 3 failed raft@web; }
+	ONLINE=1 HAND[3]=swap_disk
+	follow replace-disk 'Give the node a new log'
+
+	# The same without a reboot, on a node that still works.
+	move_logs() { at 3 'cd /var/lib/raft; mkdir old; mv *.log *.snap.? old'; }
+	HAND[3]=move_logs
+	follow replace-disk 'Give the node a new log'
+	verify
+}
+t "replace a failed disk, with and without a reboot" t_replace_disk
+
+# --- Full logs ---------------------------------------------------------------
+
+fill_web() {
+	seq -f %050000g 100 >"$TMP/filling"
+	refused 1 'log is full' propose web 1 -q <"$TMP/filling"
+	refused 1 'log is full' propose web 1 -q < <(seq -f %05g 1000)
+	SCOPE=(web)
+}
+
+t_full_state_machine() {
+	local i
+	machines 3
+	deploy
+	for i in 2 3; do at $i 'systemctl stop raft-etcd@store'; done
+	printf '{"key":"fill","value":"%0400000d"}' 0 >"$TMP/put"
+	while ns 1 timeout 5 busybox wget -qO /dev/null --post-file "$TMP/put" http://127.0.0.1:2379/v3/kv/put; do :; done
+	refused 1 FULL systemd_on 1 'raftctl health store >&2'
+	SCOPE=(store) WHO['each machine whose log is full']='2 3'
+	follow log-full 'Restart the state machine'
+	ONLINE=1 CHOICE[1G]=16M
+	follow log-full 'Enlarge the log'
+	verify
+}
+t "a log is full, because raft-etcd is stopped on two machines" t_full_state_machine
+
+t_full_drop() {
+	machines 3
+	deploy
+	fill_web
+	CHOICE[16M]=1M DROPPED=${#WRITTEN[@]}
+	follow log-full 'Drop old commands'
+	propose web 1 -q <"$TMP/filling"
+	verify
+}
+t "a log is full, and retention drops its old commands" t_full_drop
+
+t_full_enlarge() {
+	machines 3
+	deploy
+	fill_web
+	CHOICE[1G]=16M
+	follow log-full 'Enlarge the log'
+	verify
+}
+t "a log is full, and is enlarged" t_full_enlarge
+
+# --- Data is lost ------------------------------------------------------------
+
+bad_write_after_backup() {
+	machines 3
+	deploy
+	at 1 'systemctl start raft-backup@{web,store}'
+	CHOICE[Mon]=$(at 1 'ls -t /var/backups/raft' | head -n 1 | cut -d. -f2) WHO['each other machine']='2 3'
+	clients_write_doomed 1
+}
+
+t_restore() {
+	bad_write_after_backup
+	SCOPE=(store)
+	follow restore 'Restore'
+	SCOPE=(web)
+	follow restore 'Restore'
+	verify
+}
+t "restore a backup" t_restore
+
+# fails_with REGEX FUNCTION...: unlike refused, this keeps set -e in effect inside the function.
+fails_with() {
+	"${@:2}" &>"$TMP/failure" &
+	! wait $! || fail "${*:2} succeeds"
+	grep -E "$1" "$TMP/failure" || fail "${*:2} fails for another reason: $(<"$TMP/failure")"
+}
+
+t_restore_without_units() {
+	local page=$PAGES/restore.rst
+	bad_write_after_backup
+	PAGES=$TMP SCOPE=(web) COMMAND_LIMIT=20
+	sed '/enable --now raft-backup/d' "$page" >"$TMP/restore.rst"
+	follow restore Restore
+	fails_with 'units that are off.*raft-backup@web.timer' verify
+	sed '/^6\. /,/^7\. /{/^7\. /!d}; s/^7\. /6. /' "$page" >"$TMP/restore.rst"
+	fails_with 'step 6 failed.*lead web --status' follow restore Restore
+}
+t "negative control: a Restore that does not enable the timer, or any unit, fails" t_restore_without_units
+
+t_lost_quorum() {
+	machines 4
+	with_scp
+	deploy
+	has_data 2
+	pull 2
+	clients_write_doomed 1
+	# Machine 3 is destroyed, and machine 1 returns without its logs.
+	power_cut 3
+	power_cut 1
+	rm "$TMP"/node1/lib/*
+	mend 1 2
+	systemd_boot 1
+	refused 1 'NO LEADER' systemd_on 2 'raftctl health >&2'
+	WHO=(['each surviving machine']='1 2' ['each survivor that has its log']=2 ['each other survivor']=1 ['each new machine']=4)
+	MEMBERS=(1 2 4) SCOPE=(store)
+	follow lost-quorum 'Recover from a survivor'
+	after_step() { [ "$1" != 7 ] || { sleep 10; no_service_runs; }; }
+	SCOPE=(web)
+	follow lost-quorum 'Recover from a survivor'
+	verify
+}
+t "lost quorum" t_lost_quorum 4
+
+# --- Virtual machines --------------------------------------------------------
+
+snapshot_vm() { has_data "$1"; cp -a "$TMP/node$1" "$TMP/snapshot$1"; }
+# The machine stays off, and disconnected.
+restore_vm() {
+	power_cut "$1"
+	rm -r "$TMP/node$1"
+	mv "$TMP/snapshot$1" "$TMP/node$1"
+	remark "instead of a hypervisor's snapshot: a copy of the files of machine $1, taken while it ran"
+}
+boot_disconnected() { systemd_boot "$1"; sleep 3; }
+
+t_one_vm() {
+	machines 3
+	deploy
+	snapshot_vm 3
+	clients_write 3
+	restore_vm 3
+	ONLINE=1 HAND=([1]=boot_disconnected [5]=mend)
+	follow vm-snapshot 'One VM was restored'
+	verify
+}
+t "one VM is restored from a snapshot" t_one_vm
+
+t_all_vms() {
+	local i
+	machines 3
+	deploy
+	for i in 1 3 2; do clients_write $i; snapshot_vm $i; done
+	lead_from 3
+	serves 3
+	unset 'WRITTEN[-1]'
+	for i in 1 2 3; do restore_vm $i; done
+	WHO['each restored machine']='1 2 3' HAND=([1]=boot_disconnected [3]=mend)
+	follow vm-snapshot 'All VMs were restored'
+	verify
+}
+t "all VMs are restored, from snapshots of different moments" t_all_vms
+
+t_one_vm_of_two() {
+	machines 2
+	MEMBERS=(1 2)
+	deploy
+	snapshot_vm 2
+	clients_write 2
+	restore_vm 2
+	WHO[node3]=2 HAND[1]=boot_disconnected
+	fails_with 'step 3 failed.*raftctl health' follow vm-snapshot 'One VM was restored'
+	mend 2
+	restart_machine 2
+	serves 1 2
+	has_data 1 2
+	has_units 1 2
+}
+t "in a group of two, that runbook stops before it discards the log, and its exception heals the group" t_one_vm_of_two 2

@@ -1,0 +1,105 @@
+#!/usr/bin/python3 -S
+# SPDX-License-Identifier: GPL-2.0
+"""pages.py - reads the manual's runbooks.
+
+    pages.py script PAGE TITLE   prints one runbook as calls of the functions in operator.sh
+    pages.py check MANUAL CASES  fails for each runbook that is malformed, or that no case follows
+
+A runbook is a section with a numbered list. Each step begins with "**On MACHINES**",
+"**On MACHINES, for each group**" or "**Repeat steps A to B**". Its literal block is either a
+transcript, with the prompt "# ", or a file that the step says to "save this as". A step without a
+block is done by hand."""
+
+import re
+import shlex
+import sys
+import textwrap
+from pathlib import Path
+
+ITEM = r"(?m)^(\d+|#)\. +(.*\n(?:(?: .*)?\n)*)"
+
+
+def sections(page):
+    parts = re.split(r"(?m)^(\S.*)\n[=-]{3,}\n", page.read_text(encoding="utf-8"))
+    return dict(zip(parts[1::2], parts[2::2]))
+
+
+def pattern(line):
+    """An extended regular expression for a line of output. Addresses must match exactly."""
+    def convert(token):
+        if token == "...":
+            return ".*"
+        if token.isdigit():
+            return "[0-9]+"
+        return r"\s+" if token.isspace() else re.sub(r"[][.*+?(){}|^$\\]", r"\\\g<0>", token)
+
+    tokens = re.findall(r"\d+(?:\.\d+){3}|\.\.\.|\d+|\s+|.", line.strip())
+    return r"\s*" + "".join(map(convert, tokens)) + r"\s*"
+
+
+def actions(text):
+    prose, _, block = text.partition("::\n\n")
+    if not block:
+        yield ["by_hand"]
+        return
+    if re.search(r"(?m)^ {1,5}\S", block):
+        raise ValueError("text after a step's block could hide a command")
+    block = textwrap.dedent(block).strip()
+    if path := re.search(r"save\s+this\s+as\s+``(\S+)``", prose):
+        yield ["save_file", path[1], block]
+        return
+    if not block.startswith("# "):
+        raise ValueError("a block is neither a transcript nor a file")
+    for part in re.split(r"(?m)^# ", block)[1:]:
+        line, *output = part.strip().split("\n")
+        command, _, condition = line.partition("  # ")
+        yield ["type_command", condition, command.strip(), *map(pattern, output)]
+
+
+def script(section):
+    functions, calls = [], []
+    for n, (number, text) in enumerate(re.findall(ITEM, section), 1):
+        if number not in ("#", str(n)):
+            raise ValueError(f"step {n} has the number {number}")
+        if loop := re.match(rf"\*\*Repeat steps (\d+) (?:to|and) {n - 1}\*\*", text):
+            first = int(loop[1]) - 1
+            calls[first] = f'for current in "${{ORDER[@]}}"; do\n{calls[first]}'
+            calls.append("done")
+        elif head := re.match(r"\*\*On (.+?)(, for each group)?\*\*", text):
+            functions.append(f"step_{n}() {{ {'; '.join(map(shlex.join, actions(text)))}; }}")
+            calls.append(shlex.join(["run_step", str(n), head[1], "each" if head[2] else "once"]))
+        else:
+            raise ValueError(f"step {n} does not say on which machine it runs")
+    if not functions or "raftctl health" not in functions[-1]:
+        raise ValueError("the last step is no check")
+    return "\n".join(functions + calls)
+
+
+def problems(manual, cases):
+    followed = set()
+    for name, body in re.findall(r"(?ms)^(t_\w+)\(\) \{$(.*?)^\}", cases):
+        if re.search(rf'(?m)^t ".*" {name}\b', cases):
+            followed.update(re.findall(r"(?m)^\tfollow (\S+) '(.+)'$", body))
+    for page in sorted(manual.rglob("*.rst")):
+        # On other pages, a numbered list may also be a ranking or an explanation.
+        start = r"(?m)^(\d+|#)\. " + ("" if page.parent.name == "runbooks" else r"+\*\*On ")
+        for title, section in sections(page).items():
+            if not re.search(start, section):
+                continue
+            if (page.stem, title) not in followed:
+                yield f"{page}: no case follows the runbook '{title}'"
+            followed.discard((page.stem, title))
+            try:
+                script(section)
+            except ValueError as error:
+                yield f"{page}: {title}: {error}"
+    yield from (f"{name}.rst has no runbook '{title}'" for name, title in followed)
+
+
+match sys.argv[1:]:
+    case ["script", page, title]:
+        print(script(sections(Path(page))[title]))
+    case ["check", manual, cases]:
+        sys.exit("\n".join(problems(Path(manual), Path(cases).read_text())) or None)
+    case _:
+        sys.exit(__doc__)

@@ -1,0 +1,29 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# run.sh CASE... - runs cases of cases.sh and playbooks.sh, each in a guest of its own. TAP on stdout.
+# build/runbooks/CASE.log then has each command that the case typed, with its output.
+set -eu
+cd "$(dirname "$0")/../.."
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+. tests/runner/needs.sh
+. tests/released/versions.sh
+: "${1:?usage: run.sh CASE...}"
+
+for name; do
+	options=(-o build/runbooks)
+	case $name in
+	t_upgrade)
+		tap_needs_version "${RELEASED_VERSIONS[0]}" || continue
+		programs=$(tests/released/cached.sh "${RELEASED_VERSIONS[0]}" programs)
+		twin=$(tests/released/cached.sh "${RELEASED_VERSIONS[0]}" twin um)
+		options+=(-e "RELEASED_TOOLS=$programs" -e "RELEASED_KO=$twin/raft_released.ko")
+		;;
+	t_playbook_*)
+		[ $EUID != 0 ] || tools/lab/deps.sh ansible >&2
+		needs "$name" ansible-core || continue
+		;;
+	esac
+	tap_include '' tools/lab/boot.sh "${options[@]}" tests/runbooks/guest.sh "$name"
+done
+tap_done
