@@ -73,6 +73,7 @@ type_command() {
 		return
 	fi
 	output=$(execute "$text" 2>&1) || status=$?
+	output=${output//$'\r'/$'\n'}
 	[ -z "$output" ] || echo "$output"
 	[ $status = 0 ] || fail "step $step failed on machine $machine, with exit code $status: $text"
 	[[ ! $output =~ raft1-[[:graph:]]+ ]] || TOKEN[$group]=${BASH_REMATCH[0]}
