@@ -153,18 +153,18 @@ end() {
 
 # --- Failures ------------------------------------------------------------------
 
-killed_on() { pkill -KILL -f "^$(ticker "$1")"; }
-killed_off() { :; }
+killed_begin() { pkill -KILL -f "^$(ticker "$1")"; }
+killed_end() { :; }
 
 port() { ip -n labbr link set "$@"; }
-split_on() { port "v$1" nomaster; }
-split_off() { port "v$1" master br0; }
-cut_on() { split_on "$1"; port "s$1" nomaster; }
-cut_off() { split_off "$1"; port "s$1" master br1; }
-link_on() { port "s$1" down; }
-link_off() { port "s$1" up; }
-check_on() { touch "/run/sick.$1"; }
-check_off() { rm "/run/sick.$1"; }
+split_begin() { port "v$1" nomaster; }
+split_end() { port "v$1" master br0; }
+cut_begin() { split_begin "$1"; port "s$1" nomaster; }
+cut_end() { split_end "$1"; port "s$1" master br1; }
+link_begin() { port "s$1" down; }
+link_end() { port "s$1" up; }
+check_begin() { touch "/run/sick.$1"; }
+check_end() { rm "/run/sick.$1"; }
 
 # node_fault I WORD: injects that fault into raft.ko's thread on node I.
 node_fault() {
@@ -172,11 +172,11 @@ node_fault() {
 	file=$(grep -l "^node $1\$" /sys/kernel/debug/raft/*/progress 2>/dev/null) || return 0
 	echo "$2" >"${file%progress}fault"
 }
-still_on() {
+still_begin() {
 	ip netns pids "n$1" | xargs kill -STOP || :
 	node_fault "$1" pause
 }
-still_off() {
+still_end() {
 	ip netns pids "n$1" | xargs kill -CONT || :
 	node_fault "$1" resume
 }
@@ -198,7 +198,7 @@ measure_address() {
 	client=$!
 	await answered_by_other 0
 	old=$at from=$(now_ms)
-	"${failure}_on" "$old"
+	"${failure}_begin" "$old"
 	await answered_by_other "$old"
 	kill $client
 	awk -v failure="$failure" -v old="$old" -v from="$from" -v two="$(answered_twice | cut -d' ' -f3 | sort -u | wc -l)" '
@@ -206,7 +206,7 @@ measure_address() {
 		last && $1 - last > gap { gap = $1 - last }
 		{ last = $1 }
 		END { print gap, 10 * two }' $ANSWERS
-	"${failure}_off" "$old"
+	"${failure}_end" "$old"
 }
 
 # Succeeds if the last 50 ticks came from one node, and sets $at to that node.
@@ -221,9 +221,9 @@ measure_program() {
 	local from
 	await settled
 	from=$(now_ms)
-	"${failure}_on" "$at"
+	"${failure}_begin" "$at"
 	sleep 20
-	"${failure}_off" "$at"
+	"${failure}_end" "$at"
 	sleep 10
 	awk -v from="$from" -v slots=300 '
 		$1 >= from && $1 < from + 100 * slots {

@@ -130,29 +130,29 @@ judge() {
 	machine_trouble "$1: judge.sh says $rc, not $2; see $out/$1.history"
 }
 
-# --- Faults: KIND_on NODE, KIND_off NODE -------------------------------------
+# --- Faults: KIND_begin NODE, KIND_end NODE ----------------------------------
 
 note() {
 	printf '# %s %s\n' "$(od -An -t u8 -N 8 "$tmp/clock" | tr -d ' ')" "$*" >>"$tmp/nemesis"
 }
 
-kill_on() { power_off "$1"; keep "$1"; }
-kill_off() { boot "$1"; clients "$1"; }
+kill_begin() { power_off "$1"; keep "$1"; }
+kill_end() { boot "$1"; clients "$1"; }
 
-stop_on() { monitor "$1" stop; }
-stop_off() { monitor "$1" cont; }
+stop_begin() { monitor "$1" stop; }
+stop_end() { monitor "$1" cont; }
 
-freeze_on() { qemu "$1" STOP; }
-freeze_off() { qemu "$1" CONT; }
+freeze_begin() { qemu "$1" STOP; }
+freeze_end() { qemu "$1" CONT; }
 
-cut_on() { ask "$1" "ip link set eth0 down"; }
-cut_off() { ask "$1" "ip link set eth0 up"; }
+cut_begin() { ask "$1" "ip link set eth0 down"; }
+cut_end() { ask "$1" "ip link set eth0 up"; }
 
-slow_on() { ask "$1" "tc qdisc replace dev eth0 root netem delay 80ms 60ms loss 15% duplicate 10% reorder 20%"; }
-slow_off() { ask "$1" "tc qdisc del dev eth0 root"; }
+slow_begin() { ask "$1" "tc qdisc replace dev eth0 root netem delay 80ms 60ms loss 15% duplicate 10% reorder 20%"; }
+slow_end() { ask "$1" "tc qdisc del dev eth0 root"; }
 
-down_on() { ask "$1" "raft_down demo $1"; }
-down_off() { ask "$1" "raft_up demo $1"; }
+down_begin() { ask "$1" "raft_down demo $1"; }
+down_end() { ask "$1" "raft_up demo $1"; }
 
 # order NODE ARGS...: run raftctl on the leader, or on NODE if NODE knows no leader. Ignore
 # failures.
@@ -164,14 +164,14 @@ order() {
 	ask "$node" "timeout -s KILL 15 $top/build/raftctl $* -g demo 2>&1 || :" >/dev/null
 }
 
-transfer_on() { order "$1" transfer "$1"; }
-transfer_off() { order "$1" transfer; }
+transfer_begin() { order "$1" transfer "$1"; }
+transfer_end() { order "$1" transfer; }
 
-remove_on() { order "$1" member remove "$1"; }
-remove_off() { order "$(others "$1" | cut -d' ' -f1)" member add "$(addr "$1")"; }
+remove_begin() { order "$1" member remove "$1"; }
+remove_end() { order "$(others "$1" | cut -d' ' -f1)" member add "$(addr "$1")"; }
 
-demote_on() { order "$1" member demote "$1"; }
-demote_off() { order "$1" member promote "$1"; }
+demote_begin() { order "$1" member demote "$1"; }
+demote_end() { order "$1" member promote "$1"; }
 
 # Inject one fault. All random values are drawn first, so that SEED determines the schedule.
 trouble() { # trouble KIND...
@@ -183,10 +183,10 @@ trouble() { # trouble KIND...
 		[ "$REPLY" = 0 ] || node=$REPLY
 	fi
 	note "$kind $node for $hold_ms ms"
-	"${kind}_on" "$node"
+	"${kind}_begin" "$node"
 	sleep "$((hold_ms / 1000)).$(printf %03d $((hold_ms % 1000)))"
 	note "end of $kind $node"
-	"${kind}_off" "$node"
+	"${kind}_end" "$node"
 }
 
 # Make every node a voter again.
@@ -195,8 +195,8 @@ heal() {
 	note heal
 	for i in "${NODES[@]}"; do
 		until learn "$i" "echo \$(raft_get demo $i member) \$(raft_get demo $i role)" && [[ $REPLY = yes* && $REPLY != *learner ]]; do
-			demote_off "$i"
-			remove_off "$i"
+			demote_end "$i"
+			remove_end "$i"
 		done
 	done
 }
@@ -236,10 +236,10 @@ still() {
 	old=${REPLY% *}
 	read -r other _ <<<"$(others "$old")"
 	[ -z "$how" ] || link "$old" off
-	"$1_on" "$old"
+	"$1_begin" "$old"
 	ask "$other" "wait_other $other $old" >/dev/null
 	more_ops 20 "$other" '0/write'
-	"$1_off" "$old"
+	"$1_end" "$old"
 	[ -z "$how" ] || { sleep 3; link "$old" on; }
 	more_ops 20 "$old" '0/read'
 	clients_end

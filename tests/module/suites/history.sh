@@ -175,27 +175,27 @@ order_now() {
 		"$RAFT_TOOLS/raftctl" "$@" -g g >/dev/null 2>>"$TMP/orders"
 }
 
-# --- Faults: KIND_on NODE OTHER, KIND_off NODE OTHER ------------------------
+# --- Faults: KIND_begin NODE OTHER, KIND_end NODE OTHER ----------------------
 
-down_on() { down "$1"; }
-down_off() { up "$1"; }
+down_begin() { down "$1"; }
+down_end() { up "$1"; }
 
-crash_on() { inject "$1" crash; down "$1"; }
-crash_off() { up "$1"; }
+crash_begin() { inject "$1" crash; down "$1"; }
+crash_end() { up "$1"; }
 
-torn_on() { inject "$1" crash torn; down "$1"; }
-torn_off() { up "$1"; }
+torn_begin() { inject "$1" crash torn; down "$1"; }
+torn_end() { up "$1"; }
 
 # The power fails everywhere.
-black_on() { local i; for i in $nodes_all; do inject "$i" crash; done; for i in $nodes_all; do down "$i"; done; }
-black_off() { local i; for i in $nodes_all; do up "$i"; done; }
+black_begin() { local i; for i in $nodes_all; do inject "$i" crash; done; for i in $nodes_all; do down "$i"; done; }
+black_end() { local i; for i in $nodes_all; do up "$i"; done; }
 
 # Delete the node's namespace and kill its processes, as if its machine had died.
-netns_on() {
+netns_begin() {
 	ip netns pids "n$1" | xargs -r kill -KILL || :
 	ip netns del "n$1"
 }
-netns_off() {
+netns_end() {
 	link_again() {
 		printf 'link add v%s type veth peer name eth0 netns n%s\nlink set v%s addrgenmode none master br0 up\n' "$1" "$1" "$1" |
 			ip -n labbr -batch - 2>/dev/null
@@ -206,42 +206,42 @@ netns_off() {
 	up "$1"
 }
 
-cut_on() { ip -n labbr link set "v$1" down; }
-cut_off() { ip -n labbr link set "v$1" up; }
+cut_begin() { ip -n labbr link set "v$1" down; }
+cut_end() { ip -n labbr link set "v$1" up; }
 
 # One-way partitions: a mute node cannot send, and a deaf node cannot receive.
-mute_on() { ns "$1" tc qdisc replace dev eth0 root netem loss 100%; }
-mute_off() { ns "$1" tc qdisc del dev eth0 root; }
-deaf_on() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem loss 100%; }
-deaf_off() { nsenter --net=/run/netns/labbr tc qdisc del dev "v$1" root; }
+mute_begin() { ns "$1" tc qdisc replace dev eth0 root netem loss 100%; }
+mute_end() { ns "$1" tc qdisc del dev eth0 root; }
+deaf_begin() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem loss 100%; }
+deaf_end() { nsenter --net=/run/netns/labbr tc qdisc del dev "v$1" root; }
 
-slow_on() { ns "$1" tc qdisc replace dev eth0 root netem delay 60ms 50ms loss 15% duplicate 10% reorder 20%; }
-slow_off() { mute_off "$1"; }
+slow_begin() { ns "$1" tc qdisc replace dev eth0 root netem delay 60ms 50ms loss 15% duplicate 10% reorder 20%; }
+slow_end() { mute_end "$1"; }
 
-pause_on() { inject "$1" pause; }
-pause_off() { inject "$1" resume; }
+pause_begin() { inject "$1" pause; }
+pause_end() { inject "$1" resume; }
 
 # Pause and partition the node. It resumes before the partition heals, so its state is stale.
-swoon_on() { cut_on "$1"; inject "$1" pause; }
-swoon_off() { inject "$1" resume; nap 300; cut_off "$1"; }
+swoon_begin() { cut_begin "$1"; inject "$1" pause; }
+swoon_end() { inject "$1" resume; nap 300; cut_end "$1"; }
 
-disk_on() { inject "$1" stall 1500000000; }
-disk_off() { inject "$1" disk-ok; }
+disk_begin() { inject "$1" stall 1500000000; }
+disk_end() { inject "$1" disk-ok; }
 
-settings_on() { tried settings ctl "$1" set -g g ElectionTimeout=150ms Heartbeat=40ms LeaseDrift=50% 2>/dev/null || :; }
-settings_off() { ctl "$1" set -g g "ElectionTimeout=$RAFT_ET" Heartbeat=0 LeaseDrift=0 2>/dev/null || :; }
+settings_begin() { tried settings ctl "$1" set -g g ElectionTimeout=150ms Heartbeat=40ms LeaseDrift=50% 2>/dev/null || :; }
+settings_end() { ctl "$1" set -g g "ElectionTimeout=$RAFT_ET" Heartbeat=0 LeaseDrift=0 2>/dev/null || :; }
 
-lax_on() { tried settings ctl "$1" set -g g CheckQuorum=off PreVote=off 2>/dev/null || :; }
-lax_off() { ctl "$1" set -g g "CheckQuorum=$CHECK_QUORUM" PreVote=on 2>/dev/null || :; }
+lax_begin() { tried settings ctl "$1" set -g g CheckQuorum=off PreVote=off 2>/dev/null || :; }
+lax_end() { ctl "$1" set -g g "CheckQuorum=$CHECK_QUORUM" PreVote=on 2>/dev/null || :; }
 
-transfer_on() { order transfer "$1" || :; }
-transfer_off() { order transfer || :; }
+transfer_begin() { order transfer "$1" || :; }
+transfer_end() { order transfer || :; }
 
-demote_on() { order member demote "$1" || :; }
-demote_off() { order member promote "$1" || :; }
+demote_begin() { order member demote "$1" || :; }
+demote_end() { order member promote "$1" || :; }
 
 # Replace a node and wipe its disk, but only after its removal from the group has succeeded.
-replace_on() {
+replace_begin() {
 	order member remove "$1" || return 0
 	note "node $1 is removed, and its log"
 	down "$1"
@@ -249,10 +249,10 @@ replace_on() {
 	blank "$1"
 	up "$1"
 }
-replace_off() { order member add "$(addr "$1")" || :; }
+replace_end() { order member add "$(addr "$1")" || :; }
 
 # A joint change: replace NODE with a non-member if there is one, otherwise demote two voters.
-joint_on() {
+joint_begin() {
 	local i spare=''
 	for i in $nodes_all; do
 		peek "$i" && [ "${P[member]}" = 0 ] && spare=$i
@@ -263,7 +263,7 @@ joint_on() {
 		order member change "$1=learner" "$2=learner" || :
 	fi
 }
-joint_off() {
+joint_end() {
 	order member change "+$(addr "$1")" "$2=learner" || order member change "$1=voter" "$2=voter" || :
 }
 
@@ -311,15 +311,15 @@ trouble() {
 	[ "$victim" != "$other" ] || other=$((victim % n + 1))
 	if [ "$single" = 0 ]; then
 		note "$one $victim, $two $other for $hold_ms ms"
-		"${two}_on" "$other" "$victim"
+		"${two}_begin" "$other" "$victim"
 	else
 		note "$one $victim for $hold_ms ms"
 	fi
-	"${one}_on" "$victim" "$other"
+	"${one}_begin" "$victim" "$other"
 	nap "$hold_ms"
 	note "end of $one $victim"
-	"${one}_off" "$victim" "$other"
-	[ "$single" != 0 ] || "${two}_off" "$other" "$victim"
+	"${one}_end" "$victim" "$other"
+	[ "$single" != 0 ] || "${two}_end" "$other" "$victim"
 	nap "$gap_ms"
 }
 
@@ -414,14 +414,14 @@ cut_off_leader() {
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
 	more_ops 5 "$leader" '[0-9]+ 0/write'
-	cut_on "$leader"
+	cut_begin "$leader"
 	more_ops 10 "$1" '[0-9]+ 0/write'
 }
 
 t_no_barrier() {
 	cut_off_leader -b
 	more_ops 5 "$leader" '[0-9]+ 0/read'
-	cut_off "$leader"
+	cut_end "$leader"
 	clients_end
 	judge 1
 	grep -q 'not linearizable' "$TMP/verdict" || fail "no reason"
@@ -432,7 +432,7 @@ tell
 t_barrier() {
 	cut_off_leader
 	more_ops 5 "$leader" '- 0/read fail'
-	cut_off "$leader"
+	cut_end "$leader"
 	clients_end
 	judge 0
 }
@@ -450,15 +450,15 @@ daemon_stays() {
 }
 signal_daemon() { pkill "-$1" -f "raft-etcd --name n$2" || :; }
 
-daemon_killed_on() { signal_daemon KILL "$1"; }
-daemon_killed_off() { :; }
+daemon_killed_begin() { signal_daemon KILL "$1"; }
+daemon_killed_end() { :; }
 
-daemon_stopped_on() { signal_daemon STOP "$1"; }
-daemon_stopped_off() { signal_daemon CONT "$1"; }
+daemon_stopped_begin() { signal_daemon STOP "$1"; }
+daemon_stopped_end() { signal_daemon CONT "$1"; }
 
 # Delay only incoming packets: the node's proposals reach the leader at once, but replies are late.
-lag_on() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem delay 2s; nap 1500; }
-lag_off() { deaf_off "$1"; }
+lag_begin() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem delay 2s; nap 1500; }
+lag_end() { deaf_end "$1"; }
 
 # etcd_clients_start [serializable]: start raft-etcd on each node, and then the clients.
 etcd_clients_start() {
@@ -494,10 +494,10 @@ tell
 t_etcd_serializable() {
 	start 3 0
 	etcd_clients_start serializable
-	cut_on "$leader"
+	cut_begin "$leader"
 	more_ops 5 $((leader % 3 + 1)) '[0-9]+ 0/write'
 	more_ops 2 "$leader" '[0-9]+ 0/read'
-	cut_off "$leader"
+	cut_end "$leader"
 	clients_end
 	judge 1
 }
@@ -511,9 +511,9 @@ t_etcd_once() {
 	ctl 1 set g ProposeTimeout=100ms
 	etcd_clients_start
 	for ((round = 0; round < 6; round++)); do
-		pause_on 1
+		pause_begin 1
 		nap 600
-		pause_off 1
+		pause_end 1
 		more_ops 2 1 '[0-9]+ [0-9]/write'
 	done
 	clients_end
@@ -557,25 +557,25 @@ go() {
 	rm -f "$TMP/halted.$1"
 }
 
-frozen_on() { halt "$1" keeper; cut_on "$1"; }
-frozen_off() { cut_off "$1"; go "$1"; }
+frozen_begin() { halt "$1" keeper; cut_begin "$1"; }
+frozen_end() { cut_end "$1"; go "$1"; }
 
-unguarded_on() { halt "$1" guard; cut_on "$1"; }
-unguarded_off() { frozen_off "$1"; }
+unguarded_begin() { halt "$1" guard; cut_begin "$1"; }
+unguarded_end() { frozen_end "$1"; }
 
-killed_on() { kill -KILL "$(cat "$TMP/keeper_pid.$1")" 2>/dev/null || :; }
-killed_off() { :; }
+killed_begin() { kill -KILL "$(cat "$TMP/keeper_pid.$1")" 2>/dev/null || :; }
+killed_end() { :; }
 
-helpless_on() {
+helpless_begin() {
 	stat -c %s "$TICKS" >"$TMP/since.$1"
 	halt "$1" keeper guard
-	cut_on "$1"
+	cut_begin "$1"
 }
-# Nothing could stop this node's service since helpless_on, so it may have overlapped with another
+# Nothing could stop this node's service since helpless_begin, so it may have overlapped with another
 # instance. Record its fencing tokens, so that the checker ignores those overlaps.
-helpless_off() {
+helpless_end() {
 	tail -c "+$(($(cat "$TMP/since.$1") + 1))" "$TICKS" | awk -v node="$1" '$3 == node { print $2 }' | sort -u >>"$TMP/excused"
-	frozen_off "$1"
+	frozen_end "$1"
 }
 
 seen_two() { two | grep -q "^token $token "; }
@@ -593,9 +593,9 @@ t_service() {
 	# Test the checker itself. With both processes of raftctl lead suspended, the old service
 	# keeps running, so the checker must see two instances.
 	serves
-	helpless_on "$at"
+	helpless_begin "$at"
 	until_true seen_two || fail "the judge sees one service where two run"
-	helpless_off "$at"
+	helpless_end "$at"
 	worked
 	cp "$TICKS" "$TMP/nemesis" "$TMP/excused" "$TMP"/keeper.? "$LAB_OUT/"
 	two >"$TMP/two"
@@ -611,26 +611,26 @@ tell
 # --- An address behind a gate -------------------------------------------------
 
 # Freeze everything on the node: both processes of raftctl lead, and the module's thread.
-dead_on() { halt "$1" keeper guard; swoon_on "$1"; }
-dead_off() { go "$1"; swoon_off "$1"; }
+dead_begin() { halt "$1" keeper guard; swoon_begin "$1"; }
+dead_end() { go "$1"; swoon_end "$1"; }
 
-deposed_on() { halt "$1" keeper guard; transfer_on "$2"; }
-deposed_off() { go "$1"; }
+deposed_begin() { halt "$1" keeper guard; transfer_begin "$2"; }
+deposed_end() { go "$1"; }
 
-stopped_on() { halt "$1" keeper guard; down "$1"; }
-stopped_off() { up "$1"; go "$1"; }
+stopped_begin() { halt "$1" keeper guard; down "$1"; }
+stopped_end() { up "$1"; go "$1"; }
 
-all_killed_on() {
+all_killed_begin() {
 	halt "$1" keeper guard
 	[ ! -e "$TMP/halted.$1" ] || xargs kill -KILL <"$TMP/halted.$1" || :
 }
-all_killed_off() { go "$1"; }
+all_killed_end() { go "$1"; }
 
-cable_on() { ip -n labbr link set "s$1" down; }
-cable_off() { ip -n labbr link set "s$1" up; }
+cable_begin() { ip -n labbr link set "s$1" down; }
+cable_end() { ip -n labbr link set "s$1" up; }
 
-machine_on() { netns_on "$1"; }
-machine_off() { netns_off "$1"; until_true client_link_up "$1"; }
+machine_begin() { netns_begin "$1"; }
+machine_end() { netns_end "$1"; until_true client_link_up "$1"; }
 
 # address_storm CMD...: inject faults while CMD succeeds, and record which nodes answer for the
 # floating IP address. Unlike in t_service, no fault excuses two nodes being active at once.
