@@ -6,6 +6,8 @@
  * simulator into a core to this file (--wrap).  A flag byte after each struct raft selects the
  * version.  Structures with the same layout in both versions are passed on, and layout.py checks
  * that.  The others are converted.
+ *
+ * build.mk numbers the releases in their order, as VERSION_<commit>.  VERSION is the one in use.
  */
 #include "world/world.h"
 #include "transport/window.h"
@@ -71,18 +73,18 @@ static bool is_released(const struct raft *r)
 void sim_released(struct raft *r, bool released)
 {
 	((u8 *)r)[mark_at()] = released;
-#ifdef VERSION_24b59c5
+#if VERSION == VERSION_24b59c5
 	sim_released_is_24b59c5 = true;
 #endif
 }
 
-#ifdef VERSION_24b59c5
+#if VERSION < VERSION_094d15e
 #define SINCE_094D15E(...)
 #else
 #define SINCE_094D15E(...)	__VA_ARGS__
 #endif
 
-#if defined(VERSION_24b59c5) || defined(VERSION_094d15e)
+#if VERSION < VERSION_6c57f27
 #define SINCE_6C57F27(...)
 /* These cores have no congestion window, and pin no snapshot. */
 #define released_window_to(r, id)	NULL
@@ -91,28 +93,25 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_6C57F27(...)	__VA_ARGS__
 #endif
 
-#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27)
+#if VERSION < VERSION_18b4598d
 #define SINCE_18B4598D(...)
 #else
 #define SINCE_18B4598D(...)	__VA_ARGS__
 #endif
 
-#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27) || \
-	defined(VERSION_18b4598d)
+#if VERSION < VERSION_556d589b
 #define SINCE_556D589B(...)
 #else
 #define SINCE_556D589B(...)	__VA_ARGS__
 #endif
 
-#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27) || \
-	defined(VERSION_18b4598d) || defined(VERSION_556d589b)
+#if VERSION < VERSION_2b337fc3
 #define SINCE_2B337FC3(...)
 #else
 #define SINCE_2B337FC3(...)	__VA_ARGS__
 #endif
 
-#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27) || \
-	defined(VERSION_18b4598d) || defined(VERSION_556d589b) || defined(VERSION_2b337fc3)
+#if VERSION < VERSION_98e9e5e0
 #define SINCE_98E9E5E0(...)
 #else
 #define SINCE_98E9E5E0(...)	__VA_ARGS__
