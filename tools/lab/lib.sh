@@ -132,11 +132,44 @@ command_file() {
 	} >"$ctl/cmd"
 }
 
-# script_path NAME: print the script's absolute path, which is the same in the guest.
-script_path() {
-	local p
-	p=$(readlink -f -- "$1") || die "no such script: $1"
-	[ -f "$p" ] || die "no such script: $1"
-	[ -x "$p" ] || die "not executable: $1"
-	printf '%s\n' "$p"
+# guest_arguments [OPTION...] SCRIPT [ARGS]: parses the command line of um.sh or vm.sh. It sets the
+# variables of their common options, and "command" to the script's absolute path and its arguments.
+# Other options go to the caller's own_option, which sets "taken" to 2 if it has used a value.
+# shellcheck disable=SC2034
+guest_arguments() {
+	local taken script
+	out='' tty='' verbose='' append='' ENVS=()
+	while [[ ${1:-} == -* ]]; do
+		taken=1
+		case $1 in
+		-m | --mem) mem=${2%[mM]} taken=2 ;;
+		-t | --timeout) timeout=$2 taken=2 ;;
+		-o | --out) out=$(readlink -f -- "$2") taken=2 ;;
+		-e | --env) ENVS+=("$2") taken=2 ;;
+		--append) append+=" $2" taken=2 ;;
+		-i) tty=1 ;;
+		-v) verbose=1 ;;
+		--) shift; break ;;
+		*) own_option "$@" ;;
+		esac
+		shift $taken
+	done
+	[ $# -gt 0 ] || [ -z "$tty" ] || set -- /bin/bash
+	[ $# -gt 0 ] || die "which script? see the top of this file"
+	script=$(readlink -f -- "$1") && [ -f "$script" ] || die "no such script: $1"
+	[ -x "$script" ] || die "not executable: $1"
+	[ -z "$out" ] || [ -d "$out" ] || die "no such directory: $out"
+	command=("$script" "${@:2}")
+}
+
+# Creates $ctl, the directory through which the guest gets its command and returns its results. The
+# caller's cleanup runs at the exit.
+guest_control() {
+	ctl=$(mktemp -d)
+	trap cleanup EXIT
+	trap 'exit 130' INT
+	# A signal to the process group arrives twice, because boot.sh forwards it.
+	trap 'trap "" TERM HUP; exit 143' TERM HUP
+	mkdir "$ctl/out"
+	command_file "$ctl" "${command[@]}"
 }

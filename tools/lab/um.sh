@@ -20,39 +20,25 @@
 # kernel died or logged a BUG, WARNING, leak ..., 124 timed out, 123 switched off.
 # To allow a kernel message, the script appends a regular expression to the file $LAB_EXPECT.
 set -eu
+# shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-kernel=um timeout=300 mem='' out='' noleaks='' tty='' verbose='' append='' ENVS=() ubd=()
-while [ $# -gt 0 ]; do
+kernel=um timeout=300 mem='' noleaks='' ubd=()
+own_option() {
 	case $1 in
 	-d | --debug) kernel=um-debug ;;
-	-t | --timeout) timeout=$2; shift ;;
-	-m | --mem) mem=${2%[mM]}; shift ;;
-	-o | --out) out=$(readlink -f -- "$2"); shift ;;
-	-e | --env) ENVS+=("$2"); shift ;;
-	--disk) ubd+=("ubd${#ubd[@]}=$(readlink -f -- "$2")"); shift ;;
+	--disk) ubd+=("ubd${#ubd[@]}=$(readlink -f -- "$2")") taken=2 ;;
 	--time-travel) append+=' time-travel=inf-cpu' ;;
 	--no-leaks) noleaks=1 ;;
-	-i) tty=1 ;;
-	-v) verbose=1 ;;
-	--append) append+=" $2"; shift ;;
-	--) shift; break ;;
-	-*) die "no such option: $1" ;;
-	*) break ;;
+	*) die "no such option: $1" ;;
 	esac
-	shift
-done
-[ $# -gt 0 ] || [ -z "$tty" ] || set -- /bin/bash
-[ $# -gt 0 ] || die "which script? see the top of this file"
-script=$(script_path "$1")
-shift
-[ -z "$out" ] || [ -d "$out" ] || die "no such directory: $out"
+}
+guest_arguments "$@"
 [ -n "$mem" ] || { mem=512; [ $kernel = um ] || mem=1024; }
 
 paths=$("$LAB/kernel.sh" $kernel) || die "no kernel"
 eval "$paths"
 
-ctl=$(mktemp -d)
 pid=
 cleanup() {
 	local uml		# UML has its own session, with one host process per guest process
@@ -61,12 +47,7 @@ cleanup() {
 	[ -z "$uml" ] || kill -KILL -- "-$uml" 2>/dev/null || :
 	rm -rf "$ctl"
 }
-trap cleanup EXIT
-trap 'exit 130' INT
-# A signal to the process group arrives twice, because boot.sh forwards it.
-trap 'trap "" TERM HUP; exit 143' TERM HUP
-mkdir "$ctl/out"
-command_file "$ctl" "$script" "$@"
+guest_control
 
 # UML keeps the guest's memory in a file. Use /dev/shm if it has enough room.
 ram_dir() {

@@ -35,9 +35,10 @@
 # the script runs, or if someone else killed QEMU. A retry changes the PID in --pidfile, so to power
 # off a machine that may still be booting, kill vm.sh too.
 set -eu
+# shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-kernel=stock smp=2 mem=1024 timeout=600 out='' tty='' verbose='' append='' without='' ENVS=() dev=()
+kernel=stock smp=2 mem=1024 timeout=600 without='' dev=()
 disks=0 nics=0 pidfile='' count=''
 boot_limit=${RAFT_BOOT_LIMIT:-180} boots=3
 
@@ -65,37 +66,24 @@ set_mac() {
 	dev[-1]="virtio-net,netdev=n$((nics - 1)),mac=$1"
 }
 
-while [ $# -gt 0 ]; do
+own_option() {
+	taken=2
 	case $1 in
-	--kernel) kernel=$2; shift ;;
-	-smp | --smp) smp=$2; shift ;;
-	-m | --mem) mem=${2%[mM]}; shift ;;
-	-t | --timeout) timeout=$2; shift ;;
-	-o | --out) out=$(readlink -f -- "$2"); shift ;;
-	-e | --env) ENVS+=("$2"); shift ;;
-	--disk) add_disk virtio-blk "$2"; shift ;;
-	--nvme) add_disk nvme "$2"; shift ;;
-	--nic) add_nic "$2"; shift ;;
-	--mac) set_mac "$2"; shift ;;
-	--monitor) dev+=(-monitor "unix:$2,server=on,wait=off"); shift ;;
-	--pidfile) pidfile=$2; shift ;;
-	--count) count=1 ;;
-	--plugin) dev=(-plugin "$2" "${dev[@]}"); shift ;;
-	-i) tty=1 ;;
-	-v) verbose=1 ;;
-	--without) without=",-${2//,/,-}"; shift ;;
-	--append) append+=" $2"; shift ;;
-	--) shift; break ;;
-	-*) die "no such option: $1" ;;
-	*) break ;;
+	--kernel) kernel=$2 ;;
+	-smp | --smp) smp=$2 ;;
+	--disk) add_disk virtio-blk "$2" ;;
+	--nvme) add_disk nvme "$2" ;;
+	--nic) add_nic "$2" ;;
+	--mac) set_mac "$2" ;;
+	--monitor) dev+=(-monitor "unix:$2,server=on,wait=off") ;;
+	--pidfile) pidfile=$2 ;;
+	--count) count=1 taken=1 ;;
+	--plugin) dev=(-plugin "$2" "${dev[@]}") ;;
+	--without) without=",-${2//,/,-}" ;;
+	*) die "no such option: $1" ;;
 	esac
-	shift
-done
-[ $# -gt 0 ] || [ -z "$tty" ] || set -- /bin/bash
-[ $# -gt 0 ] || die "which script? see the top of this file"
-script=$(script_path "$1")
-shift
-[ -z "$out" ] || [ -d "$out" ] || die "no such directory: $out"
+}
+guest_arguments "$@"
 
 "$LAB/deps.sh" vm
 paths=$("$LAB/kernel.sh" "$kernel") || die "no kernel"
@@ -104,21 +92,15 @@ sysroot=''
 [ "$ARCH" = x86 ] || sysroot=$("$LAB/sysroot.sh" "${ARCH/s390/s390x}")
 initrd=$("$LAB/initrd.sh" "$KVER" "$MODULES" "$sysroot")
 
-ctl=$(mktemp -d)
 pid='' tail=''
 cleanup() {
 	[ -z "$pid" ] || { kill "$pid" && wait "$pid"; } 2>/dev/null || :
 	[ -z "$tail" ] || kill "$tail" 2>/dev/null || :
 	rm -rf "$ctl"
 }
-trap cleanup EXIT
-trap 'exit 130' INT
-# A signal to the process group arrives twice, because boot.sh forwards it.
-trap 'trap "" TERM HUP; exit 143' TERM HUP
-mkdir "$ctl/out"
-pidfile=${pidfile:-$ctl/pid}
 [ -z "$tty" ] || ENVS=("TERM=${TERM:-linux}" ${ENVS[@]+"${ENVS[@]}"})
-command_file "$ctl" "$script" "$@"
+guest_control
+pidfile=${pidfile:-$ctl/pid}
 
 # Opening a host file takes a round trip to QEMU, even if its pages are cached. That doubles the
 # cost of starting a program, so guest-init copies the common programs into memory.
