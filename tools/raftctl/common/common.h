@@ -93,6 +93,8 @@ const char *ctl_kind(const struct ctl_snapshot *snap,
 const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
 				     uint32_t id);
 int ctl_group_arg(int argc, char **argv, const char **group);
+int ctl_flags_parse(int argc, char **argv, const struct option *options, const char **group,
+		    bool *json);
 int ctl_ms_parse(const char *option, const char *text, uint32_t *ms);
 int ctl_u64_parse(const char *option, const char *text, uint64_t min,
 		  uint64_t max, uint64_t *value);

@@ -260,6 +260,27 @@ int ctl_group_arg(int argc, char **argv, const char **group)
 	return CTL_OK;
 }
 
+/*
+ * Parse a command line that has an optional group, --json, and otherwise only @options that set
+ * their own flag.  Returns an exit code.
+ */
+int ctl_flags_parse(int argc, char **argv, const struct option *options, const char **group,
+		    bool *json)
+{
+	int c;
+
+	*group = NULL;
+	while ((c = ctl_getopt(argc, argv, "g:j", options)) != -1) {
+		if (c == 'g')
+			*group = optarg;
+		else if (c == 'j')
+			*json = true;
+		else if (c)
+			return CTL_USAGE;
+	}
+	return ctl_group_arg(argc, argv, group) ? CTL_USAGE : CTL_OK;
+}
+
 /**
  * ctl_ms_parse() - parse a duration option
  * @option: its name for messages

@@ -20,8 +20,8 @@
 
 struct events_args {
 	bool json;
-	bool now;
-	bool timestamps;
+	int now;
+	int timestamps;
 	bool fork;
 };
 
@@ -274,30 +274,18 @@ static int children_wait(int code)
 /* Without a name, follow all groups that are running now. Returns CTL_OK once all have stopped. */
 static int ctl_events(int argc, char **argv)
 {
-	static const struct option options[] = {
+	struct events_args args = { };
+	const struct option options[] = {
 		{ "group", required_argument, NULL, 'g' },
 		{ "json", no_argument, NULL, 'j' },
-		{ "now", no_argument, NULL, 'n' },
-		{ "timestamps", no_argument, NULL, 'T' },
+		{ "now", no_argument, &args.now, true },
+		{ "timestamps", no_argument, &args.timestamps, true },
 		{ }
 	};
-	struct events_args args = { };
-	const char *group = NULL;
-	int c, code;
+	const char *group;
+	int code;
 
-	while ((c = ctl_getopt(argc, argv, "g:j", options)) != -1) {
-		if (c == 'g')
-			group = optarg;
-		else if (c == 'j')
-			args.json = true;
-		else if (c == 'n')
-			args.now = true;
-		else if (c == 'T')
-			args.timestamps = true;
-		else
-			return CTL_USAGE;
-	}
-	if (ctl_group_arg(argc, argv, &group))
+	if (ctl_flags_parse(argc, argv, options, &group, &args.json))
 		return CTL_USAGE;
 	if (group)
 		return group_events(group, &args);

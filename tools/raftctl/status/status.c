@@ -593,7 +593,7 @@ static int page_show(const struct ctl_snapshot *snap)
 
 struct status_args {
 	bool json;
-	bool all;		/* --all: also query the other nodes */
+	int all;		/* --all: also query the other nodes */
 	unsigned int printed;
 };
 
@@ -623,27 +623,17 @@ static int group_status(const char *group, void *arg)
 
 static int ctl_status(int argc, char **argv)
 {
-	static const struct option options[] = {
+	struct status_args args = { };
+	const struct option options[] = {
 		{ "group", required_argument, NULL, 'g' },
 		{ "json", no_argument, NULL, 'j' },
-		{ "all", no_argument, NULL, 'a' },
+		{ "all", no_argument, &args.all, true },
 		{ }
 	};
-	struct status_args args = { };
-	const char *group = NULL;
-	int c, code;
+	const char *group;
+	int code;
 
-	while ((c = ctl_getopt(argc, argv, "g:j", options)) != -1) {
-		if (c == 'g')
-			group = optarg;
-		else if (c == 'j')
-			args.json = true;
-		else if (c == 'a')
-			args.all = true;
-		else
-			return CTL_USAGE;
-	}
-	if (ctl_group_arg(argc, argv, &group))
+	if (ctl_flags_parse(argc, argv, options, &group, &args.json))
 		return CTL_USAGE;
 	if (group)
 		return group_status(group, &args);
