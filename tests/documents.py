@@ -84,6 +84,14 @@ def other_rules() -> Iterator[str]:
                 yield scenario
 
 
+def unknown_functions() -> Iterator[str]:
+    """Functions on the architecture page and in its picture that the module does not define."""
+    text = "".join((TOP / "Documentation" / f).read_text(encoding="utf-8")
+                   for f in ("internals/architecture.rst", "pictures/proposal.svg"))
+    yield from (name for name in set(re.findall(r"(\w+_\w+)\(\)", text))
+                if not git("grep", "-lE", rf"^[a-z].*\b{name}\(", "--", "kmod/*.c"))
+
+
 def other_errors() -> Iterator[str]:
     """Errors that only one of raft.h and raft(4) has, or that leave the outcome unknown in only one."""
     header = (TOP / "uapi/linux/raft.h").read_text(encoding="utf-8")
@@ -136,6 +144,7 @@ def main() -> None:
                         ("programs in the documents are as they are", other_programs()),
                         ("the page of pitfalls has what comments cite", other_pitfalls()),
                         ("the functions and scenarios for the paper's rules exist", other_rules()),
+                        ("the functions on the architecture page exist", unknown_functions()),
                         ("pages that the sources cite exist", missing_pages()),
                         ("the troubleshooting page has every state of status and top", unexplained_states()),
                         ("raft(4) has the errors of raft.h", other_errors()),

@@ -8,7 +8,7 @@
 # code.
 declare -A AREAS=(
 	[cases]='tests/module/cases/.*'
-	[docs]='Documentation/.*\.(rst|svg|scn|json)|Documentation/ABI/.*|[A-Z]+\.md|.*/README|tools/.*\.[1-8]'
+	[docs]='Documentation/.*\.(rst|svg|dot|scn|json)|Documentation/ABI/.*|[A-Z]+\.md|.*/README|tools/.*\.[1-8]'
 	[drill]='tests/drill/.*\.(py|sh)'
 	[etcd]='tests/etcd/.*\.(py|sh|json)'
 	[harness]='tests/harness/.*'
