@@ -13,10 +13,7 @@
 #include "raft_env.h"
 #include "internal.h"
 
-#define FITNESS_BITS	2
-#define FITNESS_MASK	3
-
-static_assert(1ULL << FITNESS_BITS * RAFT_MAX_NODES <= RAFT_MAX_INDEX);
+static_assert(1ULL << RAFT_FITNESS_BITS * RAFT_MAX_NODES <= RAFT_MAX_INDEX);
 
 /*
  * Return this node's fitness. A node that cannot read its own data is unfit whatever its program
@@ -53,7 +50,7 @@ void raft_fitness_report(struct raft *r, u8 fitness)
 
 static u8 decode_fitness(u64 bits)
 {
-	bits &= FITNESS_MASK;
+	bits &= RAFT_FITNESS_MASK;
 	return bits <= RAFT_FIT ? (u8)bits : RAFT_UNATTENDED;
 }
 
@@ -92,7 +89,7 @@ void raft_fitness_fill_heartbeat(struct raft *r, struct raft_msg *m)
 			fitness = raft_fitness_own(r);
 		else
 			fitness = p && raft_peer_heard(r, p) ? p->fitness : RAFT_UNATTENDED;
-		m->fitness_map |= (fitness & FITNESS_MASK) << FITNESS_BITS * i;
+		m->fitness_map |= (fitness & RAFT_FITNESS_MASK) << RAFT_FITNESS_BITS * i;
 	}
 	if (raft_fitness_holds_transfer(r))
 		m->fitness_map |= RAFT_MAP_HELD;
@@ -117,7 +114,7 @@ void raft_fitness_note_heartbeat(struct raft *r, const struct raft_msg *m)
 	struct raft_peer *p;
 	u32 i;
 
-	for (i = 0; i < conf->n; i++, map >>= FITNESS_BITS) {
+	for (i = 0; i < conf->n; i++, map >>= RAFT_FITNESS_BITS) {
 		p = raft_peer_find(r, conf->m[i].id);
 		if (!p)
 			continue;

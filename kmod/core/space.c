@@ -100,13 +100,11 @@ void raft_space_note_heartbeat(struct raft *r, const struct raft_msg *m)
 	}
 }
 
-#define REPLY_FLAGS	(RAFT_SPACE_REPORTED | RAFT_SPACE_BAD_DISK)
-
 /* Add this node's space to its heartbeat reply @m. Priority 0 also stops an older leader. */
 void raft_space_fill_reply(const struct raft *r, struct raft_msg *m)
 {
 	if (!(m->flags & RAFT_MSG_WANTS))
-		m->fitness |= (u64)(r->self->space & REPLY_FLAGS) << RAFT_SPACE_SHIFT;
+		m->fitness |= (u64)(r->self->space & RAFT_SPACE_SENT) << RAFT_SPACE_SHIFT;
 	if (r->self->space & RAFT_SPACE_SHORT)
 		m->priority = 0;
 }
@@ -124,7 +122,8 @@ static u64 takes_commands(const struct raft *r, const struct raft_peer *p)
 /* On the leader, record the space in @m, the newest heartbeat reply from @p. */
 void raft_space_note_reply(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
 {
-	p->space = m->flags & RAFT_MSG_WANTS ? 0 : m->fitness >> RAFT_SPACE_SHIFT & REPLY_FLAGS;
+	p->space = m->flags & RAFT_MSG_WANTS ? 0 :
+		   m->fitness >> RAFT_SPACE_SHIFT & RAFT_SPACE_SENT;
 	if (raft_peer_votes(p) &&
 	    (r->space.quorum_full || (p->space | r->self->space) & RAFT_SPACE_FULL))
 		r->space.quorum_full = !raft_quorum_reached(r, takes_commands);

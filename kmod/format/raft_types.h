@@ -12,6 +12,7 @@
 #define _RAFT_FORMAT_TYPES_H
 
 #include "raft_env.h"
+#include "health_bits.h"
 #include "members.h"
 
 #define RAFT_MAX_INFLIGHT	256	/* APPENDs in flight to one peer */
@@ -148,47 +149,6 @@ enum raft_msg_type {
 /* HEARTBEAT: a follower whose state has not changed may skip its reply (heartbeat.c). */
 #define RAFT_MSG_QUIET		0x80
 
-/* Can the programs on a node serve clients if the node leads? See core/fitness.c. */
-enum raft_fitness {
-	RAFT_UNATTENDED = 0,	/* no program reports */
-	RAFT_UNFIT = 1,
-	RAFT_FIT = 2,
-};
-
-/* A fitness of RAFT_UNFIT may carry a rank in its upper four bits. Higher is better. */
-#define RAFT_RANK_SHIFT		4
-#define RAFT_RANK_MAX		15
-/* In RAFT_EV_FITNESS only: a program must prepare for a transfer, see core/transfer.c. */
-#define RAFT_FITNESS_HOLD	0x8
-/* In raft_msg.fitness_map: a transfer is waiting for such a program. */
-#define RAFT_MAP_HELD		0x2000000000000ULL
-/* In raft_msg.fitness_map: the leader or every quorum has a full log, see core/space.c. */
-#define RAFT_MAP_QUORUM_FULL	0x4000000000000ULL
-/* Two 16-bit fields of raft_msg.fitness, in which net/paths.c reports missing paths. */
-#define RAFT_PATHS_MISSING_SHIFT	16	/* bit i: nothing arrives from member i */
-#define RAFT_PATHS_CONFIG_SHIFT		32	/* low bits of the configuration's index */
-
-/* The space in a node's log, see core/space.c. */
-#define RAFT_SPACE_AMPLE	0x1	/* many commands fit; excludes the next three flags */
-#define RAFT_SPACE_FULL		0x2	/* only the reserve is left */
-#define RAFT_SPACE_SHORT	0x4	/* a command was refused, and little room is left */
-#define RAFT_SPACE_STUCK	0x8	/* commands do not fit, and no snapshot will help soon */
-#define RAFT_SPACE_PLAIN	0x10	/* the node has neither a state machine nor retention */
-#define RAFT_SPACE_BAD_DISK	0x80	/* the idle disk failed a test, see core/live_quorum.c */
-/* The flags that raft_msg.fitness carries besides RAFT_SPACE_BAD_DISK, and their position. */
-#define RAFT_SPACE_REPORTED	(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL)
-#define RAFT_SPACE_SHIFT	8
-
-static inline u8 raft_unfit(u32 rank)
-{
-	return (u8)(RAFT_UNFIT | rank << RAFT_RANK_SHIFT);
-}
-
-static inline u32 raft_rank(u8 fitness)
-{
-	return fitness == RAFT_FIT ? RAFT_RANK_MAX + 1 : fitness >> RAFT_RANK_SHIFT;
-}
-
 /* raft_msg_kind.is */
 #define RAFT_KIND_ANSWER	0x1	/* a reply, valid only for the incarnation that asked */
 #define RAFT_KIND_LEADER	0x2	/* only the leader of its term sends it */
@@ -268,8 +228,7 @@ struct raft_msg {
 		u64 verified_index;	/* HEARTBEAT_RESP: last index matched in this term. */
 		u64 snapshot_index;	/* SNAPSHOT, SNAPSHOT_RESP: lastIncludedIndex. */
 		u64 read_index;		/* READ_INDEX_RESP: index to apply before reading. */
-		/* HEARTBEAT: two bits of enum raft_fitness for each member, in order of id. */
-		u64 fitness_map;
+		u64 fitness_map;	/* HEARTBEAT: see health_bits.h. */
 		u64 target;		/* FORWARD of a transfer: new leader; 0 picks the best. */
 		/* FORWARD_RESP, JOIN_RESP: a positive errno. It is 0 in a reply to proposals. */
 		u64 error;
@@ -282,7 +241,7 @@ struct raft_msg {
 		u64 snapshot_term;	/* SNAPSHOT, SNAPSHOT_RESP: lastIncludedTerm. */
 		/* HEARTBEAT_RESP with RAFT_MSG_WANTS: the snapshot must cover this index. */
 		u64 wanted_index;
-		u64 fitness;		/* Any other HEARTBEAT_RESP: enum raft_fitness. */
+		u64 fitness;		/* Any other HEARTBEAT_RESP: see health_bits.h. */
 		u64 fitness_config;	/* HEARTBEAT: configuration index of @fitness_map. */
 		u64 silent_config;	/* FORWARD_RESP: configuration index of @silent_map. */
 	};

@@ -18,9 +18,6 @@
 #include "internal.h"
 #include "lib/address.h"
 
-#define HINT_UNHEARD	BIT_ULL(48)	/* in fitness_map: the leader gets no replies */
-#define HINT_DISK_FULL	BIT_ULL(2)	/* in fitness: the last snapshot found no space */
-
 /* A voter without a leader campaigns at least once in two election timeouts. */
 #define VALID_TIMEOUTS	3
 #define KEY_WARNING_NS	(60 * NSEC_PER_SEC)
@@ -104,7 +101,7 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 		*hinted = *m;
 		hinted->fitness |= raft_paths_reply_bits(link, m);
 		if (link->disk_full)
-			hinted->fitness |= HINT_DISK_FULL;
+			hinted->fitness |= RAFT_FITNESS_DISK_FULL;
 		return hinted;
 	}
 	if (!heartbeat && m->type != RAFT_MSG_PREVOTE && m->type != RAFT_MSG_VOTE)
@@ -117,12 +114,12 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 	*hinted = *m;
 	hinted->fitness_map |= raft_paths_heartbeat_bits(link, m, now);
 	if (!quiet && ignores_requests(link, e, now))
-		hinted->fitness_map |= HINT_UNHEARD;
+		hinted->fitness_map |= RAFT_MAP_UNHEARD;
 	return hinted;
 }
 
 /*
- * Diagnose a leader that gets no replies from this node.  HINT_UNHEARD must persist for a while,
+ * Diagnose a leader that gets no replies from this node.  RAFT_MAP_UNHEARD must persist for a while,
  * because the first heartbeats after any outage also carry it.
  */
 static void note_leader(struct raft_link *link, struct raft_net_peer *peer,
@@ -131,7 +128,7 @@ static void note_leader(struct raft_link *link, struct raft_net_peer *peer,
 	struct raft_evidence *e = &peer->evidence;
 
 	e->unanswered = 0;
-	if (m->type == RAFT_MSG_HEARTBEAT && !(m->fitness_map & HINT_UNHEARD))
+	if (m->type == RAFT_MSG_HEARTBEAT && !(m->fitness_map & RAFT_MAP_UNHEARD))
 		e->unheard_since = 0;
 	else if (m->type == RAFT_MSG_HEARTBEAT && !e->unheard_since)
 		e->unheard_since = peer->heard;
@@ -156,7 +153,7 @@ void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
 		d->cause = RAFT_CAUSE_NONE;
 	}
 	if (has_fitness(m)) {
-		d->disk_full = m->fitness & HINT_DISK_FULL;
+		d->disk_full = m->fitness & RAFT_FITNESS_DISK_FULL;
 		d->disk_bad = m->fitness >> RAFT_SPACE_SHIFT & RAFT_SPACE_BAD_DISK;
 		raft_paths_note_reply(link, m, peer->heard);
 	} else if (restarted) {

@@ -20,13 +20,6 @@
 
 #include "internal.h"
 
-/* In the fitness_map of a heartbeat. */
-#define PATHS_FOLLOWERS	GENMASK_ULL(47, 32)
-/* In the fitness of a heartbeat reply. */
-#define PATHS_MISSING	(0xffffULL << RAFT_PATHS_MISSING_SHIFT)
-#define PATHS_CONFIG	(0xffffULL << RAFT_PATHS_CONFIG_SHIFT)
-#define PATHS_REPORTED	BIT_ULL(48)
-
 /* A path counts as broken after this many rounds without a beacon.  One loss proves nothing. */
 #define PATHS_ROUNDS	6
 
@@ -85,7 +78,7 @@ u64 raft_paths_heartbeat_bits(struct raft_link *link, const struct raft_msg *m, 
 			paths->status.followers &= ~BIT(i);
 	if (m->fitness_config != paths->config)
 		return 0;
-	return FIELD_PREP(PATHS_FOLLOWERS, paths->status.followers & ~unusable_members(link));
+	return FIELD_PREP(RAFT_MAP_FOLLOWERS, paths->status.followers & ~unusable_members(link));
 }
 
 /* Return the bits to add to the fitness of the outgoing heartbeat reply @m. */
@@ -96,8 +89,8 @@ u64 raft_paths_reply_bits(struct raft_link *link, const struct raft_msg *m)
 
 	if (self < 0)
 		return 0;
-	return PATHS_REPORTED | FIELD_PREP(PATHS_CONFIG, (u16)paths->config) |
-	       FIELD_PREP(PATHS_MISSING, paths->status.missing[self]);
+	return RAFT_PATHS_REPORTED | FIELD_PREP(RAFT_PATHS_CONFIG, (u16)paths->config) |
+	       FIELD_PREP(RAFT_PATHS_MISSING, paths->status.missing[self]);
 }
 
 /* On the leader, record the report in the fitness of the heartbeat reply @m. */
@@ -106,12 +99,12 @@ void raft_paths_note_reply(struct raft_link *link, const struct raft_msg *m, u64
 	struct raft_paths *paths = &link->paths;
 	int from = position_of(link, m->from);
 
-	if (from < 0 || m->term != paths->term || !(m->fitness & PATHS_REPORTED) ||
-	    FIELD_GET(PATHS_CONFIG, m->fitness) != (u16)paths->config)
+	if (from < 0 || m->term != paths->term || !(m->fitness & RAFT_PATHS_REPORTED) ||
+	    FIELD_GET(RAFT_PATHS_CONFIG, m->fitness) != (u16)paths->config)
 		return;
 	paths->reported_at[from] = now;
 	paths->status.followers |= BIT(from);
-	paths->status.missing[from] = FIELD_GET(PATHS_MISSING, m->fitness);
+	paths->status.missing[from] = FIELD_GET(RAFT_PATHS_MISSING, m->fitness);
 }
 
 /* Two nodes need a path only if one of them can lead. */
@@ -139,7 +132,7 @@ u16 raft_paths_note_heartbeat(struct raft_link *link, const struct raft_msg *m, 
 		return 0;
 	paths = paths_of(link, m->term);
 	if (m->fitness_config == c->index)
-		followers = FIELD_GET(PATHS_FOLLOWERS, m->fitness_map);
+		followers = FIELD_GET(RAFT_MAP_FOLLOWERS, m->fitness_map);
 	round = div64_u64(now, c->n * m->timeout_ns);
 	for (i = 0; i < c->n; i++) {
 		if (!(followers & BIT(self)) || !(followers & BIT(i))) {
