@@ -59,16 +59,20 @@ static bool outranks_leader(const struct raft *r, const struct raft_peer *p)
 	/* A priority from an earlier term may have been suspended since (priority.c). */
 	u32 priority = p->heartbeat.acked_round ? p->priority : 0;
 
+	if (p->space & RAFT_SPACE_BAD_DISK)
+		return false;
 	if (raft_space_prefers(r, p))
 		return raft_rank(p->fitness) >= raft_rank(raft_fitness_own(r));
 	return rank_of(p->fitness, priority) > rank_of(raft_fitness_own(r), r->cfg.priority);
 }
 
-/* Prefer the higher rank, then a log that is not full, then the longer log. */
+/* Prefer a working disk, then the higher rank, then a log that is not full, then the longer log. */
 static bool is_better(const struct raft_peer *p, const struct raft_peer *than)
 {
 	u64 rank = rank_of(p->fitness, p->priority), other = rank_of(than->fitness, than->priority);
 
+	if ((p->space ^ than->space) & RAFT_SPACE_BAD_DISK)
+		return than->space & RAFT_SPACE_BAD_DISK;
 	if (rank == other && (p->space ^ than->space) & RAFT_SPACE_FULL)
 		return than->space & RAFT_SPACE_FULL;
 	return rank != other ? rank > other : p->match > than->match;
