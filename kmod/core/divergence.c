@@ -115,6 +115,9 @@ bool raft_divergence_admits(struct raft *r, struct raft_peer *p, const struct ra
 	u64 conflict = replicates ? find_conflict(r, m) : 0;
 	const struct raft_raised_alarm *a;
 
+	/* Two leaders of one term may exchange nothing but heartbeats. */
+	if (m->type == RAFT_MSG_HEARTBEAT && r->role == RAFT_LEADER && m->term == r->term)
+		conflict = r->log.last;
 	if (conflict) {
 		raise_diverged(r, m, conflict, false);
 	} else if (m->type == RAFT_MSG_PREVOTE_RESP && m->conflict_index) {
