@@ -409,8 +409,9 @@ bool run_cond(struct run *r, const struct scn_cond *c, char *got, size_t size)
 		return logs_equal(r, c, got, size);
 	case SCN_COND_FAILED:
 		return failed_is(r, c->id, got, size);
+	case SCN_COND_CACHED:
 	case SCN_COND_SENT:
-		fail(r, "only the simulator counts the bytes sent");
+		fail(r, "only the simulator counts the bytes sent and the entries in memory");
 	}
 	return false;
 }

@@ -342,6 +342,11 @@ static void slip(struct run *r, const struct scn_dir *d)
 	skip(r, "%s: on the module, the cases of members/history.sh make these mistakes", d->text);
 }
 
+static void cache(struct run *r, const struct scn_dir *d)
+{
+	skip(r, "%s: on the module, the cases of storage/bound.sh watch the memory", d->text);
+}
+
 static void behind(struct run *r, const struct scn_dir *d)
 {
 	skip(r, "%s: all nodes have the clock of this machine", d->text);
@@ -381,6 +386,8 @@ static void (*const todo[])(struct run *r, const struct scn_dir *d) = {
 	[SCN_LIST] = slip,
 	[SCN_COPY] = slip,
 	[SCN_RESTORE] = slip,
+	[SCN_ROLLBACK] = slip,
+	[SCN_CACHE] = cache,
 	[SCN_PAUSE] = pause_node,
 	[SCN_RESUME] = pause_node,
 	[SCN_DISK] = run_disk,

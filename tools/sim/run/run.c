@@ -407,6 +407,21 @@ static bool do_restore(struct run *r)
 	return true;
 }
 
+/* Like a memory snapshot from before the node's first proposal: its serials begin again. */
+static bool do_rollback(struct run *r)
+{
+	if (!do_restore(r))
+		return false;
+	known(r, r->d->id)->rolled_back = true;
+	return true;
+}
+
+static bool do_cache(struct run *r)
+{
+	r->s->window = r->d->value;
+	return true;
+}
+
 static bool do_list(struct run *r)
 {
 	struct sim_node *n = stopped(r, r->d->id);
@@ -599,6 +614,8 @@ static bool (*const todo[])(struct run *r) = {
 	[SCN_LIST] = do_list,
 	[SCN_COPY] = do_copy,
 	[SCN_RESTORE] = do_restore,
+	[SCN_ROLLBACK] = do_rollback,
+	[SCN_CACHE] = do_cache,
 	[SCN_RELEASED] = do_released,
 	[SCN_PAUSE] = do_node,
 	[SCN_RESUME] = do_node,

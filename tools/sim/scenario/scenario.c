@@ -16,6 +16,11 @@ static bool dir_seed(struct parse *p, struct scn_dir *d)
 	return parse_number(p, "a seed", &d->value);
 }
 
+static bool dir_cache(struct parse *p, struct scn_dir *d)
+{
+	return parse_number(p, "a number of entries", &d->value);
+}
+
 static bool dir_nodes(struct parse *p, struct scn_dir *d)
 {
 	const char *word;
@@ -430,6 +435,8 @@ static const struct {
 	{ "list", SCN_LIST, dir_list },
 	{ "copy", SCN_COPY, dir_node },
 	{ "restore", SCN_RESTORE, dir_node },
+	{ "rollback", SCN_ROLLBACK, dir_node },
+	{ "cache", SCN_CACHE, dir_cache },
 	{ "released", SCN_RELEASED, dir_released },
 	{ "pause", SCN_PAUSE, dir_node },
 	{ "resume", SCN_RESUME, dir_node },

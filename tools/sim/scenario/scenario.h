@@ -64,6 +64,8 @@ enum scn_op {
 	SCN_LIST,		/* id, ids */
 	SCN_COPY,		/* id */
 	SCN_RESTORE,		/* id */
+	SCN_ROLLBACK,		/* id */
+	SCN_CACHE,		/* value */
 	SCN_RELEASED,		/* ids */
 };
 
@@ -122,6 +124,7 @@ enum scn_cond_type {
 	SCN_COND_INDEX,		/* text: NAME, cmp, value */
 	SCN_COND_LOGS_EQUAL,	/* ids (if empty, all running members) */
 	SCN_COND_FAILED,	/* id */
+	SCN_COND_CACHED,	/* id, cmp, value: entries in memory */
 	SCN_COND_SENT,		/* id, cmp, value: bytes */
 };
 

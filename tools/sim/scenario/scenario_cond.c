@@ -264,6 +264,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 		{ "learners", SCN_COND_LEARNERS, cond_members },
 		{ "logs", SCN_COND_LOGS_EQUAL, cond_logs },
 		{ "failed", SCN_COND_FAILED, cond_failed },
+		{ "cached", SCN_COND_CACHED, cond_number },
 		{ "sent", SCN_COND_SENT, cond_bytes },
 	};
 	u32 from = p->pos;
@@ -276,7 +277,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 	for (i = 0; i < ARRAY_SIZE(conds); i++)
 		if (!strcmp(word, conds[i].word))
 			break;
-	/* "sent" is not reserved, so it may be the name of a request. */
+	/* "cached" and "sent" are not reserved, so they may name a request. */
 	if (i < ARRAY_SIZE(conds) && !parse_name_find(p->names, word)) {
 		c->type = conds[i].type;
 		ok = conds[i].parse(p, c);

@@ -290,6 +290,7 @@ struct sim_node {
 	u64 rate_since;		/* when @skew changed */
 	u64 rate_clock;		/* the node's clock at @rate_since */
 	u64 behind;		/* wall clock lag at the next boot, ns */
+	bool rolled_back;	/* the next boot repeats the incarnation on the disk */
 	bool unset;		/* @behind applies even to a boot with a new log */
 	u64 suspended_at;	/* start of the suspend, or 0 if not suspended */
 	u64 asleep;		/* time suspended in this boot, by the node's clock */

@@ -658,6 +658,9 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 	/* The incarnation is the wall clock, or the last one plus 1 if that is larger. */
 	n->boot = ++s->boots;
 	n->incarnation = raft_incarnation_at(n->disk.incarnation + 1, wall + n->boot);
+	if (n->rolled_back)
+		n->incarnation = n->disk.incarnation;
+	n->rolled_back = false;
 	n->disk.incarnation = n->incarnation;
 	n->disk.dead = false;
 	n->running = true;
