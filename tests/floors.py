@@ -37,7 +37,7 @@ NO_FLOOR = re.compile(r"kmod/(tests/|units/|trace)")
 OPTIONAL = re.compile(r"kmod/(\w+/fault|core/invariants)\.c|tools/sim/mutant\.c")
 # The environment of the pure folders: raft_env.h.
 OUT_OF_CORE = {"raft_payload_get", "raft_payload_put", "raft_payload_bytes", "raft_crc32c",
-               "raft_payload_may_use_reserve"}
+               "raft_payload_equal", "raft_payload_may_use_reserve"}
 # Of a build with fault hooks: tests/mutants.
 OUT_OF_CORE.add("raft_mutant")
 

@@ -44,7 +44,7 @@ void raft_apply(struct raft *r)
 	u64 last = min(r->commit, r->applied + RAFT_STEP_APPLY);
 	u64 i;
 
-	if (last == r->applied || raft_snapshot_lost(r))
+	if (last == r->applied || raft_snapshot_lost(r) || r->step.rolled_back)
 		return;
 	/*
 	 * This step installed a snapshot, and the core's caller will call raft_applied_serial() to

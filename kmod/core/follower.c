@@ -82,6 +82,11 @@ static u64 take_entries(struct raft *r, const struct raft_msg *m)
 	for (i = 0; i < m->n_entries; i++, index++) {
 		const struct raft_entry *e = &m->entries[i];
 
+		if (e->origin == r->cfg.id && e->incarnation == r->cfg.incarnation &&
+		    raft_rollback_in_entry(r, e)) {
+			r->step.rolled_back = true;
+			break;
+		}
 		if (index + 1 <= r->log.last) {
 			if (raft_log_term(&r->log, index + 1) == e->term)
 				continue;

@@ -262,6 +262,7 @@ struct raft_admin_state {
 struct raft_step_state {
 	u64 heard_until;	/* All input that arrived before this time has been handled. */
 	u64 log_room;		/* Free bytes in the WAL, after this step's appends. */
+	bool rolled_back;	/* The node fails at the end of this step: rollback.c. */
 	u32 log_block;		/* See struct raft_event. */
 	u32 log_reserve;	/* See struct raft_event. */
 	u64 wake_at;		/* Earliest deadline for pacing or retransmission. */
@@ -334,7 +335,7 @@ struct raft {
 	struct raft_step_state step;
 	u64 conflicts;		/* Number of messages that contradicted a committed entry. */
 	enum raft_fail failed;	/* Why this node has stopped, or RAFT_OK. */
-	int error;		/* The errno that caused RAFT_FAIL_DISK. */
+	int error;		/* As in struct raft_status. */
 };
 
 /* role.c */
@@ -450,6 +451,10 @@ void raft_data_loss_committed(struct raft *r, u64 before);
 void raft_incarnation_heard(struct raft *r, const struct raft_msg *m);
 void raft_incarnation_check(struct raft *r);
 bool raft_incarnation_persisted(struct raft *r);
+
+/* rollback.c */
+bool raft_rollback_in_entry(const struct raft *r, const struct raft_entry *e);
+bool raft_rollback_in_image(struct raft *r);
 
 /* apply.c */
 void raft_apply(struct raft *r);

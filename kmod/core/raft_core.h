@@ -431,6 +431,8 @@ void raft_payload_get(void *payload);
 void raft_payload_put(void *payload);
 /* Return a payload's data. The core writes to a payload only before sharing it. */
 void *raft_payload_bytes(void *payload);
+/* Do two payloads of @len bytes have the same data? */
+bool raft_payload_equal(void *a, void *b, u32 len);
 /* May this command of @len bytes use the reserve of a full log? See space.c. */
 bool raft_payload_may_use_reserve(void *payload, u32 len);
 

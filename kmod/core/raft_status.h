@@ -160,7 +160,7 @@ struct raft_status {
 	 */
 	u64 no_vote_until;
 	enum raft_fail failed;	/* Why this node has stopped, or RAFT_OK. */
-	int error;		/* The errno that caused RAFT_FAIL_DISK. */
+	int error;		/* The errno of RAFT_FAIL_DISK, or -ESTALE after a rollback. */
 	u32 flags;		/* This node's RAFT_MEMBER_* flags. */
 	bool member;		/* This node is in the current configuration. */
 	bool removed;		/* This node was a member, but no longer is. */

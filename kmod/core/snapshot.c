@@ -419,6 +419,10 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 		raft_fail(r, RAFT_FAIL_INVARIANT, 0);
 		return;
 	}
+	if (raft_rollback_in_image(r)) {
+		raft_fail(r, RAFT_FAIL_INVARIANT, -ESTALE);
+		return;
+	}
 	set_current(r, s, raft_image_length(ev->installed.meta));
 	if (replaces_log(r, s))
 		adopt_snapshot(r);

@@ -191,6 +191,14 @@ void *raft_payload_bytes(void *payload)
 	return p->data;
 }
 
+/* Checksums would not do: all commands that end with their own CRC-32C have the same one. */
+bool raft_payload_equal(void *a, void *b, u32 len)
+{
+	const struct raft_payload *p = a, *q = b;
+
+	return !memcmp(p->data, q->data, len);
+}
+
 /**
  * raft_payload_crc - get the checksum of a payload, for the wire and disk formats
  * @p: the payload; its data must be final

@@ -44,6 +44,7 @@
 #include "core/reorder.c"
 #include "core/replay.c"
 #include "core/role.c"
+#include "core/rollback.c"
 #include "core/snapshot.c"
 #include "core/snapshot_lost.c"
 #include "core/snapshot_send.c"

@@ -1209,7 +1209,8 @@ struct raft_ioc_peer {
  * @incarnation: this node's boot number
  * @pending: undecided local proposals
  * @failed: RAFT_FAILED_*
- * @error: errno of RAFT_FAILED_DISK, positive
+ * @error: errno of RAFT_FAILED_DISK, positive.  With RAFT_FAILED_INVARIANT, ESTALE means that the
+ *	node was rolled back or cloned together with its memory
  * @start_flags: current RAFT_START_* flags
  * @log_size: size of the log in bytes
  * @log_room: free bytes in the log; with RAFT_FEATURE_LOG_RESERVE, only those that commands may use

@@ -33,6 +33,11 @@ void *raft_payload_bytes(void *payload)
 	return payload;
 }
 
+bool raft_payload_equal(void *a, void *b, u32 len)
+{
+	return !memcmp(a, b, len);
+}
+
 bool raft_payload_may_use_reserve(void *payload, u32 len)
 {
 	(void)payload;

@@ -272,6 +272,7 @@ void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_
 unsigned int ctl_verdicts(const struct ctl_watch *w, struct ctl_health out[CTL_VERDICTS_MAX]);
 bool ctl_in_doubt(const struct ctl_watch *w, uint64_t watched_ns);
 const char *ctl_health_label(const struct ctl_health *h, char label[CTL_LABEL_LEN]);
+bool ctl_was_rolled_back(const struct raft_ioc_status *st);
 void ctl_why(const char *group);
 void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap);
 const char *ctl_quorum_full_note(const struct ctl_snapshot *snap);

@@ -4,6 +4,7 @@
  */
 #include "health.h"
 
+#include <errno.h>
 #include <string.h>
 
 typedef void (*rule_fn)(const struct ctl_watch *w, struct ctl_health *h);
@@ -36,12 +37,21 @@ const char *ctl_quorum_full_note(const struct ctl_snapshot *snap)
 	return "the leader's log or too many others are full: see raftctl status on each node";
 }
 
+bool ctl_was_rolled_back(const struct raft_ioc_status *st)
+{
+	return st->failed == RAFT_FAILED_INVARIANT && st->error == ESTALE;
+}
+
 static void failed(const struct ctl_watch *w, struct ctl_health *h)
 {
 	const struct raft_ioc_status *st = &w->snap.st;
 
 	h->severity = CTL_OUTAGE;
-	if (st->failed)
+	h->is_cause = ctl_was_rolled_back(st);
+	if (h->is_cause)
+		trouble(h, "FAILED",
+			"it was rolled back or cloned while it ran, so its log may be wrong: do not restart it, but follow Documentation/runbooks/vm-snapshot.rst");
+	else if (st->failed)
 		trouble(h, "FAILED", "it has stopped (%s%s%s) and keeps its data",
 			raft_failed_name(st->failed), st->error ? ": " : "",
 			st->error ? strerror(st->error) : "");

@@ -16,6 +16,7 @@ static void head_print(FILE *out, const struct raft_ioc_status *st)
 	if (st->failed) {
 		fprintf(out, "FAILED (%s%s%s), was ", raft_failed_name(st->failed),
 			st->error ? ": " : "",
+			ctl_was_rolled_back(st) ? "rolled back" :
 			st->error ? strerror(st->error) : "");
 	}
 	fprintf(out, "%s in term %" PRIu64, raft_role_text(st->role),

@@ -108,6 +108,12 @@ void *raft_payload_bytes(void *payload)
 	return p->text;
 }
 
+bool raft_payload_equal(void *a, void *b, u32 len)
+{
+	(void)len;
+	return sim_payload_id(a) == sim_payload_id(b);
+}
+
 /* In a scenario, the command "urgent" stands for the module's service records. */
 bool raft_payload_may_use_reserve(void *payload, u32 len)
 {
