@@ -137,6 +137,7 @@ struct raft_leader_state {
 	u64 round;		/* Number of the latest heartbeat round; never reset. */
 	/* Send times of recent rounds (lease clock), indexed by round % RAFT_ROUNDS. */
 	u64 round_sent[RAFT_ROUNDS];
+	bool throttled;		/* Some origin has used part of its quota: throttle.c. */
 	bool lease_off;		/* TIMEOUT_NOW was sent, so there is no lease in this term. */
 	u64 uncommitted_bytes;	/* Payload size of the entries above the commit index. */
 	u64 durable_before;	/* raft.durable as it was at least one heartbeat interval ago. */
@@ -451,6 +452,11 @@ void raft_data_loss_committed(struct raft *r, u64 before);
 void raft_incarnation_heard(struct raft *r, const struct raft_msg *m);
 void raft_incarnation_check(struct raft *r);
 bool raft_incarnation_persisted(struct raft *r);
+
+/* throttle.c */
+bool raft_throttle_holds(const struct raft *r, const struct raft_peer *origin);
+void raft_throttle_charge(struct raft *r, struct raft_peer *origin, const struct raft_entry *e);
+void raft_throttle_renew(struct raft *r);
 
 /* rollback.c */
 bool raft_rollback_in_entry(const struct raft *r, const struct raft_entry *e);

@@ -180,6 +180,7 @@ struct raft_peer {
 		u64 incarnation;	/* Incarnation of the peer's last proposal in the log. */
 		u64 serial;		/* Serial of the peer's last proposal in the log. */
 		u64 uncommitted_bytes;	/* Payload size of its proposals above the commit index. */
+		u64 throttled_bytes;	/* The used part of its quota: throttle.c. */
 	} appended;
 
 	/*

@@ -166,9 +166,15 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 		return false;
 	if (!raft_dedup_is_next(origin->appended.incarnation, origin->appended.serial, in))
 		return false;
+	/* A failover does not wait for the disk, and so neither do the proposals ahead of it. */
+	if (raft_throttle_holds(r, origin) && !raft_may_use_reserve(in) &&
+	    !raft_may_use_reserve(newest))
+		return false;
 	e.term = r->term;
 	if (!raft_space_admits(r, in, newest) || !raft_append_local(r, &e))
 		return false;
+	if (r->self->space & RAFT_SPACE_BEHIND)
+		raft_throttle_charge(r, origin, &e);
 	r->lead.uncommitted_bytes += e.len;
 	origin->appended.uncommitted_bytes += e.len;
 	origin->appended.incarnation = e.incarnation;
@@ -245,7 +251,7 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 	out.serial = e->incarnation == origin->appended.incarnation ?
 		     origin->appended.serial + 1 : 1;
 	if (e->incarnation >= origin->appended.incarnation && e->serial > out.serial &&
-	    leader_has_room(r, origin, e))
+	    leader_has_room(r, origin, e) && !raft_throttle_holds(r, origin))
 		raft_outbox_send(r, &out);
 }
 

@@ -591,6 +591,8 @@ static void finish_step(struct raft *r)
 		raft_admin_request_prolong(r);
 	raft_transfer_check(r);
 	if (r->role == RAFT_LEADER) {
+		if (r->lead.throttled)
+			raft_throttle_renew(r);
 		raft_proposal_append_pending(r);
 		raft_leader_commit(r);
 		raft_change_lead(r);

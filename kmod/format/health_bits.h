@@ -58,6 +58,7 @@ enum raft_fitness {
 #define RAFT_SPACE_SHORT	0x4	/* a command was refused, and little room is left */
 #define RAFT_SPACE_STUCK	0x8	/* commands do not fit, and no snapshot will help soon */
 #define RAFT_SPACE_PLAIN	0x10	/* the node has neither a state machine nor retention */
+#define RAFT_SPACE_BEHIND	0x20	/* too many entries are unwritten, see core/throttle.c */
 #define RAFT_SPACE_BAD_DISK	0x80	/* the idle disk failed a test, see core/live_quorum.c */
 /* The flags that raft_msg.fitness carries, at RAFT_SPACE_SHIFT. */
 #define RAFT_SPACE_SENT		(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL | RAFT_SPACE_BAD_DISK)

@@ -48,6 +48,8 @@
  * normal tasks.  It is shorter than any heartbeat interval.
  */
 #define RX_REST		500
+/* A healthy disk needs this much queue for its full speed, however small Memory is. */
+#define UNWRITTEN_MIN	(16 << 20)
 #define TICK_BUDGET	16	/* steps for RAFT_UP_AGAIN per pass */
 #define SNAPSHOT_BUDGET	4	/* events per pass; readers can report damage endlessly */
 #define REPORT_BUDGET	(2 * RAFT_REPORTS_MAX)
@@ -103,6 +105,13 @@ static u64 entropy(struct raft_group_priv *p)
 	return get_random_u64();
 }
 
+static bool disk_is_behind(const struct raft_group_priv *p)
+{
+	u64 bytes = raft_wal_unwritten(p->g->wal);
+
+	return bytes > UNWRITTEN_MIN && bytes > READ_ONCE(p->g->settings.memory);
+}
+
 /*
  * Add the time, entropy and log room to @ev, step the core, and execute the update.  The returned
  * update is valid until the next step.
@@ -122,6 +131,8 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	ev->log_block = raft_wal_block(p->g->wal);
 	ev->log_reserve = p->log_reserve;
 	ev->space = p->space | p->disk_health.space;
+	if (disk_is_behind(p))
+		ev->space |= RAFT_SPACE_BEHIND;
 	raft_step(p->core, ev, up);
 	raft_fault_check_core(p, ev);
 	if (!memory) {

@@ -53,5 +53,6 @@
 #include "core/status.c"
 #include "core/step.c"
 #include "core/terms.c"
+#include "core/throttle.c"
 #include "core/transfer.c"
 #include "core/vote_lease.c"

@@ -128,6 +128,7 @@ struct raft_wal_qpage {
  * @tail: [owner] queue page that is being filled
  * @tail_n: [owner] number of items in @tail
  * @filled: [owner] total number of items added
+ * @filled_bytes: [owner] total size of the commands added
  * @spare: [owner] pool of free queue pages: @own, or the pool shared by the owner's logs
  * @own: this log's private pool
  * @submitted: published value of @filled; smp_store_release() in raft_wal_submit() pairs with
@@ -135,18 +136,21 @@ struct raft_wal_qpage {
  * @head: [worker] queue page that is being emptied
  * @head_n: [worker] number of items removed from @head
  * @taken: [worker] total number of items removed
+ * @taken_bytes: [worker] total size of the commands removed
  * @empties: used queue pages that the worker returns to the owner
  */
 struct raft_wal_queue {
 	struct raft_wal_qpage *tail;
 	u32 tail_n;
 	u64 filled;
+	u64 filled_bytes;
 	struct raft_wal_reserve *spare;
 	struct raft_wal_reserve own;
 	u64 submitted;
 	struct raft_wal_qpage *head;
 	u32 head_n;
 	u64 taken;
+	u64 taken_bytes;
 	struct llist_head empties;
 };
 

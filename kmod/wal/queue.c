@@ -174,6 +174,7 @@ u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it)
 
 	if (it->kind == RAFT_WAL_ENTRY) {
 		bytes = raft_wal_cost(wal, it->e.len);
+		WRITE_ONCE(q->taken_bytes, q->taken_bytes + it->e.len);
 		if (it->e.payload)
 			raft_payload_put(it->e.payload);
 	}
@@ -356,6 +357,7 @@ void raft_wal_submit(struct raft_wal *wal, const struct raft *core,
 			if (it->e.payload)
 				raft_payload_get(it->e.payload);
 			bytes += raft_wal_cost(wal, it->e.len);
+			q->filled_bytes += it->e.len;
 		}
 	}
 	if (!it) {	/* an empty batch is reported in order, too */
@@ -404,6 +406,16 @@ u64 raft_wal_room_written(const struct raft_wal *wal)
 u64 raft_wal_room_if_cut(const struct raft_wal *wal)
 {
 	return room_in(wal, READ_ONCE(wal->free_if_cut), 0);
+}
+
+/* Return the memory of the entries that wait for the worker.  Context: the owner. */
+u64 raft_wal_unwritten(const struct raft_wal *wal)
+{
+	const struct raft_wal_queue *q = &wal->queue;
+
+	return q->filled_bytes - READ_ONCE(q->taken_bytes) +
+	       (q->filled - READ_ONCE(q->taken)) *
+	       (sizeof(struct raft_wal_item) + sizeof(struct raft_entry));
 }
 
 u32 raft_wal_block(const struct raft_wal *wal)

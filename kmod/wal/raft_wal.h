@@ -141,6 +141,7 @@ void raft_wal_share(struct raft_wal *wal, struct raft_wal_reserve *with);
 u64 raft_wal_room(const struct raft_wal *wal);
 u64 raft_wal_room_if_cut(const struct raft_wal *wal);
 u64 raft_wal_cost(const struct raft_wal *wal, u32 len);
+u64 raft_wal_unwritten(const struct raft_wal *wal);
 u32 raft_wal_block(const struct raft_wal *wal);
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
 bool raft_wal_is_deleted(const struct raft_wal *wal);

@@ -218,6 +218,8 @@ void fuzz_setup(struct fuzz *f)
 	f->evicts = fuzz_percent(f, 50);
 	if (f->evicts && fuzz_percent(f, 60))
 		s->window = fuzz_random(f, fuzz_percent(f, 50) ? 4 : 100);
+	if (s->seed % 8 == 5)
+		s->max_unwritten = 1024;
 	s->cfg.election_timeout = fuzz_between(f, 20, 200) * MS;
 	s->cfg.heartbeat = s->cfg.election_timeout / fuzz_between(f, 3, 10);
 	s->cfg.prevote = fuzz_percent(f, 75);

@@ -470,6 +470,7 @@ struct sim {
 	bool preset_commit;	/* a scenario has set a commit index, perhaps a false one */
 	bool waits;		/* fuzzer: the group is stuck on damaged data */
 	bool history_alone;	/* only history.c checks client guarantees */
+	u64 max_unwritten;	/* bytes above which a node reports RAFT_SPACE_BEHIND */
 	u64 window;		/* entries to keep in memory; U64_MAX: all */
 	u32 table;		/* extents of log memory, at most SIM_TABLE */
 	OBSERVED struct sim_node *by_id[SIM_MAX_ID + 1];

@@ -230,6 +230,16 @@ static void evict(struct sim *s, struct sim_node *n)
 		sim_fail(s, "node %u: the core finds: %s", n->id, why);
 }
 
+static u64 unwritten_bytes(const struct sim_node *n)
+{
+	const struct chk_log *log = &n->seen->log;
+	u64 durable = n->st.durable;
+
+	if (durable >= log->n)
+		return 0;
+	return log->bytes[log->n - 1] - (durable ? log->bytes[durable - 1] : 0);
+}
+
 /**
  * sim_event() - step the core of a node with one event, and carry out the update
  * @s: simulation
@@ -250,6 +260,8 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		ev->space = sim_disk_space(n, ev->log_room);
 		if (n->disk.bad)
 			ev->space |= RAFT_SPACE_BAD_DISK;
+		if (unwritten_bytes(n) > s->max_unwritten)
+			ev->space |= RAFT_SPACE_BEHIND;
 		give_memory(n);
 		raft_step(n->r, ev, &s->up);
 		s->count->events++;

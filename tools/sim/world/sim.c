@@ -48,6 +48,7 @@ struct sim *sim_new(u64 seed)
 	s->disk_delay = SIM_DELAY;
 	s->log_room = U64_MAX;
 	s->window = U64_MAX;
+	s->max_unwritten = 16 << 20;
 	s->table = SIM_TABLE;
 	s->net.timer = U64_MAX;
 	s->net.delay_min = SIM_DELAY;
