@@ -54,10 +54,22 @@ void raft_apply(struct raft *r)
 		r->up->flags |= RAFT_UP_AGAIN;
 		return;
 	}
+	if (r->applied < r->log.evicted) {
+		if (!r->lead.fetch.to_apply) {
+			raft_entry_cache_fetch_unapplied(r);
+			return;
+		}
+		last = r->applied + r->lead.fetch.n;
+	}
 	for (i = r->applied + 1; i <= last; i++) {
+		struct raft_entry *e = raft_log_entry(&r->log, i) ?: raft_entry_cache_get(r, i);
+
 		if (r->up->n_repeated == RAFT_STEP_REPEATED)
 			break;
-		apply_one(r, raft_log_entry(&r->log, i), i);
+		apply_one(r, e, i);
+		/* The image has not passed an entry that was evicted unapplied. */
+		if (i <= r->log.evicted && i > r->snap.image.index)
+			raft_image_apply(&r->snap.image, e);
 	}
 	r->up->flags |= RAFT_UP_APPLIED;
 	r->up->applied_first = r->applied + 1;

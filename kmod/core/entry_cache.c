@@ -6,6 +6,9 @@
  * lagging peer still needs them. Before entries are evicted, they are applied to the metadata for
  * the next snapshot (image.c), which is possible only while they are in memory.
  *
+ * The exception is a node that has lost its snapshot, and so can apply nothing. It evicts committed
+ * entries unapplied. Once it has a snapshot again, it fetches them back to apply them.
+ *
  * At startup, every entry is loaded once to rebuild the applied state. Entries up to the commit
  * index in the hard state can be evicted again during loading. make_batch() in step.c keeps that
  * stored commit index ahead of the evicted entries, so that a restart needs no more memory than the
@@ -18,6 +21,27 @@
 #include "raft_env.h"
 #include "internal.h"
 
+/* Does this node evict entries before it has applied them? */
+bool raft_entry_cache_defers(const struct raft *r)
+{
+	return raft_snapshot_lost(r) || r->applied < r->log.evicted;
+}
+
+/* Return the last entry that raft_evict() accepts. */
+u64 raft_evictable(const struct raft *r)
+{
+	/* While the log is being loaded, the commit index may still be below the applied index. */
+	return min(raft_entry_cache_defers(r) ? max(r->commit, r->applied) : r->applied,
+		   r->durable);
+}
+
+/* A truncation may have to return to the last configuration among the entries up to @to. */
+static void keep_configuration(struct raft *r, u64 to)
+{
+	for (u64 i = r->log.evicted + 1; i <= to; i++)
+		raft_membership_read(&r->members.evicted, raft_log_entry(&r->log, i), i);
+}
+
 /**
  * raft_evict() - drop entries from memory but keep them in the log
  * @r: the core
@@ -29,20 +53,23 @@
  * Context: between steps, or before the first step.
  * Return: 0 on success, or
  * * -EAGAIN if only part of the work was done; call again after other pending work
- * * -EINVAL if @index is not applied or not locally durable
+ * * -EINVAL if @index is above raft_evictable()
  * * -ENOSPC if eviction stopped because the evicted entries span RAFT_LOG_TERMS terms
  * * -ENOMEM if eviction stopped for lack of memory; see raft_extent_needed()
  */
 int raft_evict(struct raft *r, u64 index)
 {
-	u64 limit = min(r->applied, r->durable);
+	u64 limit = raft_evictable(r);
 	u64 to = min(index, r->log.evicted + RAFT_STEP_APPLY);
 
 	if (index > limit)
 		return -EINVAL;
 	if (index <= r->log.evicted)
 		return 0;
-	raft_image_advance(r, to);
+	if (raft_entry_cache_defers(r))
+		keep_configuration(r, to);
+	else
+		raft_image_advance(r, to);
 	if (raft_log_evict(&r->log, to) != to)
 		return r->log.terms.n == RAFT_LOG_TERMS ? -ENOSPC : -ENOMEM;
 	return to < index ? -EAGAIN : 0;
@@ -55,11 +82,12 @@ int raft_evict(struct raft *r, u64 index)
  * @index: the last entry to apply; entries covered by the snapshot already count as applied
  *
  * Marks proposals RAFT_ENTRY_APPLIED or RAFT_ENTRY_DROPPED, as a step would. The first
- * RAFT_UP_APPLIED will start after @index.
+ * RAFT_UP_APPLIED will start after @index. Without its snapshot, the core only notes that the
+ * entries are committed.
  *
  * Context: between raft_init() and raft_start().
- * Return: 0, or -EINVAL if @index is not loaded or not known to be committed, or if the snapshot is
- * missing or does not match the log.
+ * Return: 0, or -EINVAL if @index is not loaded or not known to be committed, or if the snapshot
+ * does not match the log.
  */
 int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 {
@@ -67,9 +95,13 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 
 	if (index <= r->applied)
 		return 0;
-	if (index > r->log.last || index > hs->commit ||
-	    raft_snapshot_lost(r) ||
-	    raft_log_term(&r->log, r->snap.latest.index) != r->snap.latest.term)
+	if (index > r->log.last || index > hs->commit)
+		return -EINVAL;
+	if (raft_snapshot_lost(r)) {
+		r->commit = max(r->commit, index);
+		return 0;
+	}
+	if (raft_log_term(&r->log, r->snap.latest.index) != r->snap.latest.term)
 		return -EINVAL;
 	while (r->applied < index) {
 		raft_image_advance(r, ++r->applied);
@@ -82,7 +114,7 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 }
 
 /* Look up an entry in the in-memory log or among the fetched entries. Returns NULL if absent. */
-const struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index)
+struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index)
 {
 	const struct raft_fetch_state *fetch = &r->lead.fetch;
 
@@ -91,6 +123,12 @@ const struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index)
 	if (index < fetch->first || index - fetch->first >= fetch->n)
 		return NULL;
 	return &fetch->mem->entries[index - fetch->first];
+}
+
+/* Return an entry of the last step's RAFT_UP_APPLIED, even if it is evicted. */
+const struct raft_entry *raft_applied_entry(const struct raft *r, u64 index)
+{
+	return raft_entry_cache_get(r, index);
 }
 
 /* A fetch may start unless another is in progress or one has just failed. */
@@ -117,6 +155,15 @@ void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last)
 	r->up->fetch.bytes = r->cfg.max_batch_bytes;
 }
 
+/* Fetch the next entries to apply, which were evicted unapplied. */
+void raft_entry_cache_fetch_unapplied(struct raft *r)
+{
+	if (raft_entry_cache_can_fetch(r))
+		raft_entry_cache_fetch(r, r->applied + 1, r->log.evicted);
+	else if (!r->lead.fetch.asked)
+		raft_wake_at(r, r->lead.fetch.retry_at);
+}
+
 /* Release the fetched entries. */
 void raft_entry_cache_drop_fetched(struct raft *r)
 {
@@ -130,6 +177,7 @@ void raft_entry_cache_drop_fetched(struct raft *r)
 	if (fetch->mem)
 		raft_extent_put(&r->log, fetch->mem);
 	fetch->mem = NULL;
+	fetch->to_apply = false;
 	fetch->failing_since = 0;
 }
 
@@ -159,7 +207,7 @@ static void fetch_failed(struct raft *r, u64 index)
 	struct raft_fetch_state *fetch = &r->lead.fetch;
 
 	fetch->retry_at = r->now + r->cfg.heartbeat;
-	if (index <= r->log.base)
+	if (index <= r->log.base || r->role != RAFT_LEADER)
 		return;
 	if (!fetch->failing_since)
 		fetch->failing_since = r->now;
@@ -180,7 +228,7 @@ void raft_entry_cache_fetched(struct raft *r, const struct raft_event *ev)
 	if (!asked || ev->fetched.id != fetch->id)
 		return;
 	fetch->asked = 0;
-	if (r->role != RAFT_LEADER)
+	if (r->role != RAFT_LEADER && asked != r->applied + 1)
 		return;
 	if (!fetched_valid(r, ev, asked)) {
 		fetch_failed(r, asked);
@@ -192,6 +240,7 @@ void raft_entry_cache_fetched(struct raft *r, const struct raft_event *ev)
 		fetch->retry_at = r->now + r->cfg.heartbeat;
 		return;
 	}
+	fetch->to_apply = r->role != RAFT_LEADER;
 	fetch->first = asked;
 	fetch->n = ev->fetched.n;
 	for (i = 0; i < fetch->n; i++) {

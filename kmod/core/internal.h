@@ -196,6 +196,7 @@ struct raft_outbox {
 /* Cluster membership (thesis 4). */
 struct raft_members_state {
 	struct raft_membership conf;	/* The current configuration: the last one in the log. */
+	struct raft_membership evicted;	/* The last configuration that was evicted unapplied. */
 	struct raft_membership applied;	/* The last applied configuration. */
 	struct raft_given_up given_up;	/* The last failed promotion, as of the applied index. */
 	struct raft_catch_up catch_up;	/* Leader: progress of the learner being promoted. */

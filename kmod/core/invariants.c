@@ -72,17 +72,17 @@ static const char *check_window(const struct raft *r)
 
 	if (log->evicted < log->base)
 		return "eviction index below the base of the log";
-	if (log->evicted > r->applied ||
+	if (log->evicted > (r->role == RAFT_FOLLOWER ? r->commit : r->applied) ||
 	    (log->evicted > r->durable && log->evicted > log->base))
 		return "evicted an entry before it was applied and durable";
 	if (log->evicted == log->last && log->bytes)
 		return "bytes are accounted although no entry is in memory";
-	if (log->evicted > r->snap.image.index && !raft_snapshot_lost(r))
+	if (min(log->evicted, r->applied) > r->snap.image.index && !raft_snapshot_lost(r))
 		return "evicted an entry beyond the snapshot metadata";
 	if (log->terms.n ? raft_terms_last(&log->terms) > log->evicted :
 	    log->evicted > log->base)
 		return "evicted entries and their terms differ";
-	if (r->lead.fetch.n && r->role != RAFT_LEADER)
+	if (r->lead.fetch.n && !r->lead.fetch.to_apply && r->role != RAFT_LEADER)
 		return "keeps entries for peers and does not lead";
 	return NULL;
 }

@@ -118,11 +118,11 @@ static void config_up_to(const struct raft *r, u64 index,
 			 struct raft_membership *c)
 {
 	/* After a truncation, @index may be past the end of the log. */
-	for (index = min(index, r->log.last); index > r->applied; index--)
+	for (index = min(index, r->log.last); index > max(r->applied, r->log.evicted); index--)
 		if (raft_membership_read(c, raft_log_entry(&r->log, index),
 					 index))
 			return;
-	*c = r->members.applied;
+	*c = r->members.evicted.index > r->applied ? r->members.evicted : r->members.applied;
 }
 
 /* If a truncation removed the current configuration, revert to the last one that remains. */
@@ -161,8 +161,8 @@ bool raft_may_campaign(const struct raft *r)
 {
 	if (raft_data_loss_recovering(r))
 		return false;
-	/* Without its snapshot, the node knows neither the members nor the applied state. */
-	if (raft_snapshot_lost(r))
+	/* A leader needs the applied state, and its unapplied entries in memory. */
+	if (raft_entry_cache_defers(r))
 		return false;
 	if (r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS)
 		return false;

@@ -490,6 +490,8 @@ int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 void raft_replay_entry(struct raft_image *img, const struct raft_entry *e);
 void raft_replay_loaded(struct raft_image *img, struct raft *r);
 int raft_replay_end(const struct raft_image *img, u8 *buf, u32 *len, u64 *term);
+u64 raft_evictable(const struct raft *r);
+const struct raft_entry *raft_applied_entry(const struct raft *r, u64 index);
 const struct raft_entry *raft_entry_at(const struct raft *r, u64 index);
 u64 raft_term_at(const struct raft *r, u64 index);
 bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,

@@ -563,6 +563,8 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	r->step.wake_at = U64_MAX;
 	r->step.truncate_from = 0;
 	r->step.append_first = 0;
+	if (r->lead.fetch.to_apply)
+		raft_entry_cache_drop_fetched(r);
 }
 
 /*
@@ -612,7 +614,8 @@ static void finish_step(struct raft *r)
 		if (r->lead.transfer.target)
 			raft_transfer_advance(r);
 	} else {
-		raft_entry_cache_drop_fetched(r);
+		if (!r->lead.fetch.to_apply)
+			raft_entry_cache_drop_fetched(r);
 		raft_progress_drop(r);
 		raft_proposal_forward(r);
 	}

@@ -28,7 +28,7 @@
 #include "net/raft_net.h"
 
 #define BOOT_READ	1000000	/* maximum entries per read */
-#define BOOT_EVICT	64	/* entries between checks of the memory limit */
+#define BOOT_EVICT	64	/* small entries between checks of the memory limit */
 
 /* WAL completion callback: queue a report for the owner thread.  Must not sleep. */
 static void boot_done(void *ctx, u64 seq, u64 index, u64 term, int error)
@@ -173,7 +173,7 @@ static int boot_entry(void *ctx, u64 index, const struct raft_entry *found,
 	raft_payload_put(e.payload);
 	if (!err && l->replay)
 		raft_replay_loaded(l->replay, l->p->core);
-	if (!err && index % BOOT_EVICT == 0)
+	if (!err && (index % BOOT_EVICT == 0 || e.len > PAGE_SIZE))
 		err = boot_evict(l);
 	return err;
 }
@@ -195,9 +195,6 @@ static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 		return -ENOMEM;
 	raft_status(p->core, &p->st);
 	l.may = max(boot->hs.commit, p->st.snapshot);
-	/* A core that is waiting for a snapshot applies no entries, so none may be evicted. */
-	if (p->st.wants)
-		l.may = 0;
 	n = boot_floor(&l, cfg);
 	raft_wal_hold(p->g->wal);
 	while (next <= boot->last_index && n >= 0) {

@@ -3,8 +3,8 @@
  * evict.c - evicts entries from memory when a group exceeds its memory limit.
  *
  * When the entries exceed the "memory" setting, the oldest are evicted, provided that they are
- * applied and durable.  They stay in the log on disk, where fetch.c reads them for the core, and
- * lookup.c for processes.
+ * durable and, unless the node lacks its snapshot, applied.  They stay in the log on disk, where
+ * fetch.c reads them for the core, and lookup.c for processes.
  *
  * Processes read in-memory entries under RCU, so eviction takes two steps.  First @g->window is
  * raised, which hides the earlier entries from new readers.  After a grace period, the entries are
@@ -53,6 +53,29 @@ bool raft_evict_note_duplicate(struct raft_evict *v, u64 index, gfp_t gfp)
 		bits = xa_to_value(old);
 	bits |= BIT(index % RAFT_DUPLICATES_BITS);
 	return !xa_is_err(xa_store(&v->duplicates, key, xa_mk_value(bits), gfp));
+}
+
+/*
+ * Reserve the bitmap words for @n entries from @first, so that raft_evict_note_duplicate() needs no
+ * memory for them.  May sleep.  Returns 0 or -ENOMEM; call raft_evict_release() in either case.
+ */
+int raft_evict_reserve(struct raft_evict *v, u64 first, u32 n)
+{
+	unsigned long key = first / RAFT_DUPLICATES_BITS;
+	int err = 0;
+
+	while (!err && key * RAFT_DUPLICATES_BITS < first + n)
+		err = xa_reserve(&v->duplicates, key++, GFP_KERNEL);
+	return err;
+}
+
+/* Free the reserved words that were not used.  Does not sleep. */
+void raft_evict_release(struct raft_evict *v, u64 first, u32 n)
+{
+	unsigned long key = first / RAFT_DUPLICATES_BITS;
+
+	while (key * RAFT_DUPLICATES_BITS < first + n)
+		xa_release(&v->duplicates, key++);
 }
 
 /* Was the evicted entry at @index dropped as a duplicate?  Any context. */
@@ -131,8 +154,6 @@ static u64 evict_choose(struct raft_group_priv *p, u64 may, gfp_t gfp)
 	u64 to = p->st.window - 1;
 	const struct raft_entry *e;
 
-	if (used <= limit)
-		return to;
 	/* Go an eighth below the limit, so that not every new entry causes an eviction. */
 	limit -= limit / 8;
 	may = min(may, to + STEP);
@@ -145,28 +166,6 @@ static u64 evict_choose(struct raft_group_priv *p, u64 may, gfp_t gfp)
 		to++;
 	}
 	return to;
-}
-
-static void evict_begin(struct raft_group_priv *p)
-{
-	u64 may = min(p->st.applied, p->st.durable);
-	struct raft_evict *v = &p->evict;
-	u64 to;
-
-	/* If the log had too many terms for eviction, retry only after a compaction. */
-	if (v->full_at && v->full_at == p->st.first)
-		return;
-	v->full_at = 0;
-	to = evict_choose(p, may, GFP_NOWAIT | __GFP_NOWARN);
-	if (to < p->st.window)
-		return;
-	/*
-	 * Publish the duplicates before the window, which never moves back.  Pairs with
-	 * smp_load_acquire() in lookup.c.
-	 */
-	smp_store_release(&p->g->window, max(p->g->window, to + 1));
-	v->to = to;
-	v->grace = start_poll_synchronize_rcu();
 }
 
 static void evict_end(struct raft_group_priv *p)
@@ -183,6 +182,38 @@ static void evict_end(struct raft_group_priv *p)
 	/* Refresh the memory usage in the status. */
 	raft_status(p->core, &p->st);
 	p->dirty = true;
+}
+
+static void evict_begin(struct raft_group_priv *p)
+{
+	struct raft_evict *v = &p->evict;
+	u64 to;
+
+	if (raft_group_memory(&p->st) <= READ_ONCE(p->g->settings.memory))
+		return;
+	/* If the log had too many terms for eviction, retry only after a compaction. */
+	if (v->full_at && v->full_at == p->st.first)
+		return;
+	v->full_at = 0;
+	to = evict_choose(p, raft_evictable(p->core), GFP_NOWAIT | __GFP_NOWARN);
+	if (to < p->st.window)
+		return;
+	v->to = to;
+	/*
+	 * Unapplied entries have no readers.  They must go at once, because one that was applied
+	 * during a grace period could turn out to be a duplicate.
+	 */
+	if (to > p->st.applied) {
+		evict_end(p);
+		to = p->st.window - 1;
+	}
+	/*
+	 * Publish the duplicates before the window, which never moves back.  Pairs with
+	 * smp_load_acquire() in lookup.c.
+	 */
+	smp_store_release(&p->g->window, max(p->g->window, to + 1));
+	if (v->to)
+		v->grace = start_poll_synchronize_rcu();
 }
 
 /**

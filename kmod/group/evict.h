@@ -37,6 +37,8 @@ struct raft_evict {
 void raft_evict_init(struct raft_evict *v);
 void raft_evict_free(struct raft_evict *v);
 bool raft_evict_note_duplicate(struct raft_evict *v, u64 index, gfp_t gfp);
+int raft_evict_reserve(struct raft_evict *v, u64 first, u32 n);
+void raft_evict_release(struct raft_evict *v, u64 first, u32 n);
 bool raft_evict_is_duplicate(const struct raft_evict *v, u64 index);
 void raft_evict_forget(struct raft_evict *v, u64 first);
 void raft_evict_pass(struct raft_group_priv *p);

@@ -7,6 +7,8 @@
  * core gets an empty result and asks again after a heartbeat.  Each group has its own workqueue,
  * because groups on a hung disk would tie up all workers of a shared workqueue.
  *
+ * A follower's core requests the entries that it evicted unapplied, while it lacked its snapshot.
+ *
  * Context: the owner thread, unless said otherwise.
  */
 #include <linux/jiffies.h>
@@ -66,6 +68,8 @@ static int fetch_read(struct raft_fetch *f, struct raft_wal *wal)
 		f->entries = kcalloc(RAFT_MAX_BATCH, sizeof(*f->entries),
 				     GFP_KERNEL);
 	if (!f->entries || !rd)
+		return -ENOMEM;
+	if (f->reserved && raft_evict_reserve(&f->g->priv->evict, f->reserved, RAFT_MAX_BATCH))
 		return -ENOMEM;
 	/* raft_wal_read() limits the size of whole records, but @bytes counts only commands. */
 	return raft_wal_read(wal, rd, f->first, f->n,
@@ -159,6 +163,8 @@ bool raft_fetch_next(struct raft_group_priv *p, struct raft_event *ev)
 void raft_fetch_stepped(struct raft_group_priv *p)
 {
 	put_entries(&p->fetch);
+	if (p->fetch.reserved)
+		raft_evict_release(&p->evict, p->fetch.reserved, RAFT_MAX_BATCH);
 }
 
 /* Start a requested fetch.  Called at the end of a pass, when the last result is unused. */
@@ -169,5 +175,6 @@ void raft_fetch_start(struct raft_group_priv *p)
 	if (!f->wanted)
 		return;
 	f->wanted = false;
+	f->reserved = f->first > p->st.applied ? f->first : 0;
 	queue_work(f->wq, &f->work);
 }

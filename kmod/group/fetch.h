@@ -24,6 +24,8 @@ struct raft_wal_reader;
  * @n: number of entries wanted
  * @bytes: limit on the total size of the commands
  * @stream: position of the peer in @readers
+ * @reserved: @first if the core will apply the entries, or else 0.  The bitmap of duplicates then
+ *	has room for a batch from that index
  * @got: number of @entries, each with a reference to its payload
  * @got_bytes: total size of the commands in @entries
  * @readers: [work] one for each lagging peer, so that each keeps its read-ahead
@@ -44,6 +46,7 @@ struct raft_fetch {
 	u32 n;
 	u32 bytes;
 	u32 stream;
+	u64 reserved;
 	u32 got;
 	u32 got_bytes;
 	struct raft_wal_reader *readers[RAFT_MAX_PEERS];

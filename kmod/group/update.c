@@ -24,10 +24,14 @@ static void take_applied(struct raft_group_priv *p, const struct raft_update *up
 	u32 n = 0;
 	u64 i;
 
+	/* The disk does not record duplicates.  fetch.c has reserved the memory for these. */
+	for (i = up->applied_first; i < p->g->window && i <= up->applied_last; i++)
+		if (raft_applied_entry(p->core, i)->flags & RAFT_ENTRY_DROPPED)
+			WARN_ON_ONCE(!raft_evict_note_duplicate(&p->evict, i, GFP_NOWAIT));
 	for (i = up->applied_first; i <= up->applied_last; i++) {
 		if (list_empty(&p->requests.pending) && n == up->n_repeated)
 			break;
-		e = raft_entry_at(p->core, i);
+		e = raft_applied_entry(p->core, i);
 		if (!e)
 			continue;
 		copy = n < up->n_repeated && up->repeated[n].index == i ?

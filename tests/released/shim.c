@@ -25,6 +25,8 @@ extern __typeof__(raft_log_load) __real_raft_log_load;
 extern __typeof__(raft_log_pass) __real_raft_log_pass;
 extern __typeof__(raft_start) __real_raft_start;
 extern __typeof__(raft_destroy) __real_raft_destroy;
+extern __typeof__(raft_evictable) __real_raft_evictable;
+extern __typeof__(raft_applied_entry) __real_raft_applied_entry;
 extern __typeof__(raft_step) __real_raft_step;
 extern __typeof__(raft_extent_needed) __real_raft_extent_needed;
 extern __typeof__(raft_extent_refill) __real_raft_extent_refill;
@@ -387,6 +389,23 @@ const struct raft_entry *__wrap_raft_entry_at(const struct raft *r, u64 index)
 {
 	return is_released(r) ? (const void *)released_entry_at(r, index) :
 				__real_raft_entry_at(r, index);
+}
+
+/* The released cores evict only applied entries. */
+const struct raft_entry *__wrap_raft_applied_entry(const struct raft *r, u64 index)
+{
+	return is_released(r) ? __wrap_raft_entry_at(r, index) :
+				__real_raft_applied_entry(r, index);
+}
+
+u64 __wrap_raft_evictable(const struct raft *r)
+{
+	struct released_status st;
+
+	if (!is_released(r))
+		return __real_raft_evictable(r);
+	released_status(r, &st);
+	return min(st.applied, st.durable);
 }
 
 bool __wrap_raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,

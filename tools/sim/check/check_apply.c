@@ -219,7 +219,7 @@ void check_fate(const struct sim *s, const struct sim_node *n, u64 index,
 void check_repeated(const struct sim *s, const struct sim_node *n, u32 i)
 {
 	const struct raft_update *up = &s->up;
-	const struct raft_entry *e = raft_entry_at(n->r, up->repeated[i].index);
+	const struct raft_entry *e = raft_applied_entry(n->r, up->repeated[i].index);
 	u64 first = up->repeated[i].first;
 	const struct decided *was = &s->applied->at[min(first, s->applied->decided)];
 

@@ -394,11 +394,12 @@ static void act_snapshot(struct fuzz *f, struct sim_node *n)
 		compact(f, n);
 }
 
-/* Only entries that are applied and durable may be evicted. */
+/* Evicted entries must be durable, and applied or, after the loss of a snapshot, committed. */
 static void act_evict(struct fuzz *f, struct sim_node *n)
 {
-	u64 may = n->st.wants > n->st.snapshot ? n->seen->log.base :
-		  min(n->st.applied, n->st.durable);
+	bool defers = n->st.wants > n->st.snapshot || n->st.applied + 1 < n->st.window;
+	u64 may = defers && n->released ? n->seen->log.base :
+		  min(defers ? n->st.commit : n->st.applied, n->st.durable);
 	u64 to = fuzz_percent(f, 50) ? n->st.last + fuzz_random(f, 3) :
 		 fuzz_random(f, may + 1);
 	int err;

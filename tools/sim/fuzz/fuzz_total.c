@@ -80,6 +80,7 @@ static const struct total totals[] = {
 	TOTAL("parts", parts, ALL),
 	LINE_ENDS,
 	TOTAL("entries evicted", evicted, ALL),
+	TOTAL("applied later", deferred, LIFE),
 	TOTAL("passed at boots", passed, ALL),
 	TOTAL("read back", read_back, ALL),
 	TOTAL("reads of the log that failed", read_failed, ALL),

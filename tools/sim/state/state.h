@@ -431,6 +431,7 @@ struct sim_count {
 	u64 bare;		/* snapshots that witnesses took */
 	u64 bare_installs;	/* snapshots that witnesses installed */
 	u64 evicted;		/* entries evicted from memory */
+	u64 deferred;		/* entries applied after their eviction */
 	u64 passed;		/* entries applied and evicted during boot */
 	u64 read_back;
 	u64 read_failed;

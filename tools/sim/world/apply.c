@@ -45,7 +45,7 @@ static void answer_repeated(struct sim *s, struct sim_node *n)
 
 	for (i = 0; i < up->n_repeated && !s->failed[0]; i++) {
 		check_repeated(s, n, i);
-		e = raft_entry_at(n->r, up->repeated[i].index);
+		e = raft_applied_entry(n->r, up->repeated[i].index);
 		if (s->failed[0] || !e)
 			return;
 		if (e->origin == n->id)
@@ -63,7 +63,8 @@ void sim_apply(struct sim *s, struct sim_node *n, u64 first, u64 last)
 		return;
 	n->applied = last;
 	for (i = first; i <= last && !s->failed[0]; i++) {
-		e = raft_entry_at(n->r, i);
+		e = raft_applied_entry(n->r, i);
+		s->count->deferred += i < n->st.window;
 		apply_entry(s, n, i, e);
 		if ((e->flags & RAFT_ENTRY_APPLIED) && e->origin == n->id)
 			sim_prop_applied(s, n, i, e);
@@ -78,7 +79,7 @@ void sim_apply_passed(struct sim *s, struct sim_node *n, u64 first, u64 last)
 	u64 i;
 
 	for (i = first; i <= last && !s->failed[0]; i++)
-		apply_entry(s, n, i, raft_entry_at(n->r, i));
+		apply_entry(s, n, i, raft_applied_entry(n->r, i));
 	n->applied = last;
 	s->count->passed += last - first + 1;
 }

@@ -217,7 +217,7 @@ static u64 too_old(const struct sim *s, u64 last, u64 may)
 
 static void evict(struct sim *s, struct sim_node *n)
 {
-	u64 index = too_old(s, n->st.last, min(n->st.applied, n->st.durable));
+	u64 index = too_old(s, n->st.last, raft_evictable(n->r));
 	const char *why;
 
 	if (n->failed || s->failed[0] || index < n->st.window)
@@ -574,13 +574,14 @@ static bool pass(struct sim *s, struct sim_node *n, u64 last)
 {
 	const struct sim_disk *d = &n->disk;
 	u64 to = too_old(s, last, max(d->hs.commit, d->snap.of.index));
+	bool lost = d->base > d->snap.of.index;
 	u64 first = n->applied + 1;
 
-	if (s->window == U64_MAX || d->base > d->snap.of.index)
+	if (s->window == U64_MAX || (lost && n->released))
 		return true;
 	if (raft_log_pass(n->r, &d->hs, to))
 		return false;
-	if (to >= first)
+	if (to >= first && !lost)
 		sim_apply_passed(s, n, first, to);
 	return !raft_evict(n->r, to);
 }
