@@ -33,6 +33,7 @@
  *   bootstrap.c                         new logs begin a group only if none exists
  *   identity.c, divergence.c, alarm.c   refusing nodes whose logs have another history
  *   incarnation.c                       renewing a node's incarnation without a restart
+ *   rollback.c                          a node that sees its own rollback stops
  *   pending_voters.c                    a joint change waits for its new voters
  *   live_quorum.c                       no change may depend on silent or stalled voters
  *   vote_lease.c                        leader stickiness that survives a restart
@@ -41,6 +42,7 @@
  *   fitness.c                           leadership goes to nodes whose programs work
  *   priority.c                          a slow disk suspends a node's priority
  *   space.c                             a full log refuses only commands
+ *   throttle.c                          proposals wait for a leader's slow disk
  *   reorder.c                           buffering of out-of-order entries
  *   flow.c                              congestion control and retransmission timers
  *   proposal.c, forward.c, dedup.c      exactly-once forwarding of proposals
