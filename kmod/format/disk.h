@@ -526,6 +526,7 @@ void raft_disk_walk(struct raft_disk_scan *s,
 		    const struct raft_disk_point *from);
 int raft_disk_next(struct raft_disk_scan *s, struct raft_disk_record *rec,
 		   const u8 **data);
+bool raft_disk_lost_commit(const struct raft_disk_state *st);
 void raft_disk_boot(const struct raft_disk_scan *s, u64 wall_clock,
 		    struct raft_disk_state *st);
 

@@ -177,3 +177,9 @@ void raft_disk_boot(const struct raft_disk_scan *s, u64 wall_clock,
 		st->incarnation = 1;
 	st->incarnation = raft_incarnation_at(st->incarnation, wall_clock);
 }
+
+/* Is @st, a result of raft_disk_boot(), that of a damaged log whose commit index is unknown? */
+bool raft_disk_lost_commit(const struct raft_disk_state *st)
+{
+	return st->reach && st->commit <= st->base.index;
+}

@@ -346,6 +346,8 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		.create = ioc->flags & RAFT_START_CREATE,
 		.wall_clock = ktime_get_real_ns(),
 		.initial = initial_sum(&g->params),
+		.memory = g->settings.memory,
+		.available = max(si_mem_available(), 1L) * PAGE_SIZE,
 	};
 	struct raft_wal_boot boot = {};
 	struct raft_wal_stat stat;

@@ -19,6 +19,7 @@
 #include <linux/slab.h>
 
 #include "internal.h"
+#include "lib/payload.h"
 
 #define UNREAD_MS	10000	/* retry time before an unreadable block counts as lost */
 #define UNREAD_DELAY_MS	1000
@@ -157,12 +158,16 @@ static int format(struct raft_wal *wal, const struct raft_wal_params *params)
  * @wal: log
  * @unread: offset of the first unreadable block, or U64_MAX if there is none
  * @last: end of the last record found
+ * @cached: size of all records found, as the setting Memory counts it
+ * @allocated: memory that loading those records allocates
  */
 struct recovery {
 	struct raft_disk_scan scan;
 	struct raft_wal *wal;
 	u64 unread;
 	struct raft_disk_point last;
+	u64 cached;
+	u64 allocated;
 };
 
 /*
@@ -202,6 +207,8 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec,
 	raft_wal_mark(r->wal, &r->last);
 	if (rec->type != RAFT_ENTRY_COMMAND)
 		raft_wal_gaps_add(r->wal, rec->index);
+	r->cached += raft_disk_record_bytes(0) + rec->len;
+	r->allocated += sizeof(struct raft_entry) + raft_payload_footprint(rec->len);
 	return 0;
 }
 
@@ -240,6 +247,8 @@ static int scan_log(struct recovery *r)
 
 	for (;;) {
 		r->unread = U64_MAX;
+		r->cached = 0;
+		r->allocated = 0;
 		r->wal->marks.n = 0;
 		err = raft_disk_recover(&r->scan);
 		if (r->unread == U64_MAX)
@@ -300,6 +309,21 @@ static void check_block(const struct raft_wal *wal)
 			wal->name, wal->super.node_id, wal->super.block, block);
 }
 
+/*
+ * Damage has cost the log its commit index, now or at an earlier start, so no entry can be evicted
+ * until a leader reports that index.  Refuse to load them all if that endangers the machine.
+ */
+static int check_memory(const struct recovery *r, const struct raft_wal_params *params)
+{
+	if (!raft_disk_lost_commit(&r->wal->state) || !params->available ||
+	    r->cached <= params->memory || r->allocated <= params->available / 2)
+		return 0;
+	pr_err("%s: node %u: the damaged log must be loaded whole, which takes %llu of the %llu MiB available. It is unchanged, and starts with Memory = %lluM\n",
+	       params->name, params->node_id, r->allocated >> 20, params->available >> 20,
+	       (r->cached >> 20) + 1);
+	return -ENOMEM;
+}
+
 static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 		   struct raft_wal_boot *boot)
 {
@@ -338,6 +362,9 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	wal->backend = file_backend(wal->file, wal->super.block);
 	wal->tail = s->tail;
 	raft_disk_boot(s, params->wall_clock, &wal->state);
+	err = check_memory(r, params);
+	if (err)
+		goto free;
 	if (!wal->tail.index || !wal->state.initial)
 		wal->state.initial = params->initial;
 	err = write_state_now_first(wal);
@@ -452,7 +479,7 @@ static struct raft_wal *wal_alloc(struct file *file,
  *	file, or its pages are busy; -EMEDIUMTYPE if it is not a log and may not be formatted;
  *	-EPROTO for an unsupported version; -ESTALE if it belongs to another group or node; -EILSEQ
  *	if it is damaged beyond repair (format/disk_boot.c); -ENOSPC if preallocation fails;
- *	-ENOMEM; or an I/O error.
+ *	-ENOMEM, also for a damaged log that is too large to load; or an I/O error.
  */
 int raft_wal_open(struct raft_wal **walp, struct file *file,
 		  const struct raft_wal_params *params,

@@ -44,6 +44,8 @@ struct raft_wal_ops {
  * @wall_clock: ns since 1970; the new incarnation is max(@wall_clock, last incarnation + 1)
  * @initial: checksum of the initial members, or 0 if none are given.  A log with entries keeps its
  *	stored checksum
+ * @memory: a damaged log may always be loaded if its entries fit into this entry cache
+ * @available: otherwise they may allocate half of these bytes; 0 for no limit
  */
 struct raft_wal_params {
 	const char *name;
@@ -52,6 +54,8 @@ struct raft_wal_params {
 	bool create;
 	u64 wall_clock;
 	u32 initial;
+	u64 memory;
+	u64 available;
 };
 
 /**

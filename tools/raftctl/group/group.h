@@ -67,6 +67,9 @@ bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log);
 bool ctl_place_is_idle(const struct ctl_place *place);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 
+/* large_damage.c */
+bool ctl_large_damage_tell(const struct raft_conf *conf, const char *path, int fd);
+
 /* last_log.c */
 
 enum last_log_use {

@@ -280,7 +280,7 @@ static int start_fail(int error, const struct raft_conf *conf, const char *path,
 	else if (error == -ESTALE)
 		ctl_warn("%s: %s belongs to another group or node, or its snapshots to another log: has Id or Node changed?  Then undo that.  Only if you no longer need its data, move the log and its snapshots away",
 			 conf->name, path);
-	else
+	else if (error != -ENOMEM || !ctl_large_damage_tell(conf, path, log->fd))
 		return ctl_fail(RAFT_OP_START, error, conf->name, path);
 	return CTL_FAILED;
 }
