@@ -38,6 +38,7 @@ struct raft_gate_address {
  * @leased: [pub_lock] the last publication had a lease in @term
  * @lapsed: [pub_lock] the lease has expired, and this lapse has been counted
  * @dropped: packets that this gate has dropped
+ * @dropped_own: it has dropped a packet of a Raft group since the last publication
  * @term: only leases of this term open the gate
  * @drain_ns: how long the gate stays open after a valid lease was given up
  * @holder: the open file that installed the gate
@@ -50,6 +51,7 @@ struct raft_gate {
 	bool leased;
 	bool lapsed;
 	atomic_long_t dropped;
+	bool dropped_own;
 	u64 term;
 	u64 drain_ns;
 	const void *holder;

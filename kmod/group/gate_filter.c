@@ -97,8 +97,10 @@ static unsigned int filter_packet(void *filter, struct sk_buff *skb,
 		return NF_ACCEPT;
 	gate = find_gate(filter, &key, skb->dev->ifindex);
 	/* Never send Raft's own traffic from a floating address, even as a last resort. */
-	if (gate && state->hook == NF_NETDEV_EGRESS && raft_net_is_sender(skb))
+	if (gate && state->hook == NF_NETDEV_EGRESS && raft_net_is_sender(skb)) {
+		WRITE_ONCE(gate->dropped_own, true);
 		return NF_DROP;
+	}
 	if (!gate || raft_clock_ns() < READ_ONCE(gate->open_until))
 		return NF_ACCEPT;
 	atomic_long_inc(&gate->dropped);

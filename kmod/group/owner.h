@@ -61,6 +61,7 @@
  * @flows_at: jiffies when the statistics of the transfers were last published
  * @seeded_at: jiffies when @core last got random bits
  * @slow_told_at: ktime ns of the last warning about a slow disk, or 0
+ * @drop_quiet_until: earliest time of the next warning that the gate drops a group's packets
  * @lapses_told: number of gate lapses already logged or suppressed
  * @lapse_quiet_until: ktime ns before which no further lapse is logged
  * @spare: an extent for when allocation fails, or NULL; changed only by xchg()
@@ -102,6 +103,7 @@ struct raft_group_priv {
 	u64 flows_at;
 	u64 seeded_at;
 	u64 slow_told_at;
+	u64 drop_quiet_until;
 	u64 lapses_told;
 	u64 lapse_quiet_until;
 	struct raft_extent *spare;

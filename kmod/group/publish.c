@@ -245,6 +245,25 @@ static u64 slowest_round_trip(const struct raft_group_priv *p)
 	return slowest;
 }
 
+/* Has the gate dropped a group's own packet since the last call?  The caller holds pub_lock. */
+static bool take_own_drop(struct raft_gate *gate)
+{
+	if (!gate || !READ_ONCE(gate->dropped_own))
+		return false;
+	WRITE_ONCE(gate->dropped_own, false);
+	return true;
+}
+
+static void tell_own_drop(struct raft_group_priv *p)
+{
+	if (ktime_get_ns() < p->drop_quiet_until)
+		return;
+	p->drop_quiet_until = ktime_get_ns() + LAPSE_PAUSE;
+	raft_printk(&p->printk, LOGLEVEL_WARNING,
+		    "%s: node %u drops Raft packets whose source is a floating address: exempt the groups' UDP port from SNAT\n",
+		    name_of(p), id_of(p));
+}
+
 /* A short lapse causes no election and stops no service, so nothing else would show it. */
 static void tell_lapse(struct raft_group_priv *p)
 {
@@ -303,6 +322,7 @@ void raft_publish_now(struct raft_group_priv *p)
 {
 	struct raft_group *g = p->g;
 	u64 serial = raft_applied_serial(p->core);
+	bool dropped_own;
 
 	raft_status(p->core, &p->st);
 	trace_changes(p, last_published(g));
@@ -349,6 +369,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	raft_override_publish(p);
 	raft_fence_follow(g);
 	raft_gate_follow(g);
+	dropped_own = take_own_drop(g->gate);
 	if (p->changed) {
 		/*
 		 * Increment the counter under the same lock as the state.  Otherwise a caller could
@@ -357,6 +378,8 @@ void raft_publish_now(struct raft_group_priv *p)
 		WRITE_ONCE(g->pub.events, g->pub.events + 1);
 	}
 	spin_unlock(&g->pub_lock);
+	if (dropped_own)
+		tell_own_drop(p);
 	tell_lapse(p);
 	if (p->changed)
 		raft_queue_work(&g->notify);
