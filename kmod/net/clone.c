@@ -62,7 +62,7 @@ static void note_sender(struct raft_link *link, struct raft_net_peer *peer,
 		return;
 	if (!raft_clone_runs(peer))
 		raft_printk_ratelimited(link->printk, LOGLEVEL_ERR,
-					"%s: ALARM: a copy of node %u runs at %pISpc, and is ignored. Stop it\n",
+					"%s: ALARM: a copy of node %u runs at %pISpc. Stop it\n",
 					link->name, peer->id, &rx->from);
 	c->alarm_until = now + RAFT_ALARM_TIMEOUTS * timeout;
 }

@@ -78,6 +78,25 @@ static void renumber_advise(const struct raft_conf *conf)
 		 conf->name, conf->name);
 }
 
+/*
+ * With the sysctl ip_nonlocal_bind, any address can be bound.  Only warn, because a node behind NAT
+ * may rely on that.
+ */
+static void nonlocal_warn(const struct raft_conf *conf, const struct raft_addr *own)
+{
+	FILE *sysctl = fopen(own->family == AF_INET ? "/proc/sys/net/ipv4/ip_nonlocal_bind" :
+						      "/proc/sys/net/ipv6/ip_nonlocal_bind", "re");
+	char address[RAFT_ADDR_STRLEN];
+	struct raft_ioc_member m = { };
+
+	if (!sysctl)
+		return;
+	if (getc(sysctl) != '0' && !raft_addr_resolve(own, &m) && !raft_addr_is_local(&m))
+		ctl_warn("%s: warning: no interface has %s, which only ip_nonlocal_bind lets node %u use.  If the address is mistyped, or this machine is a copy of that node, stop the node",
+			 conf->name, ctl_address_text(&m, address), conf->node);
+	fclose(sysctl);
+}
+
 /* Return CTL_OK if this machine has the address of node @conf->node.  Otherwise explain. */
 int ctl_own_address_check(const struct raft_conf *conf)
 {
@@ -87,6 +106,8 @@ int ctl_own_address_check(const struct raft_conf *conf)
 	struct raft_ioc_member m = { };
 	unsigned int here;
 
+	if (!ret)
+		nonlocal_warn(conf, own);
 	if (ret != -EADDRNOTAVAIL)
 		return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
 	/* If another member's address is local, the file was probably copied from another node. */
