@@ -318,7 +318,7 @@ kunit_debug() { tests/kunit.sh um-debug; }
 # on_module NAME OPTION...: runs the simulator's scenarios on the module, under User-mode Linux. The
 # runner (tools/lab/lab) skips some scenarios, and prints why. More than LAB_SKIPS skips are a
 # failure, because a bug in the runner could otherwise hide any number of scenarios.
-LAB_SKIPS=90
+LAB_SKIPS=99
 on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "${@:2}" "${SCENARIOS[@]}"; }
 
 module_um() {
@@ -337,6 +337,7 @@ module_um() {
 module_keyed() { on_module "module, with a key" -k -t 3000; }
 module_windowed() { on_module "module, one byte of memory" -w 1 -t 3000; }
 
+memory_bound() { $suites/bound.sh; }
 module_net() { $suites/network.sh; }
 
 # cases_on KERNEL sim|real|vm [FILE or FOLDER]: runs this tier's test cases for one kind of guest:

@@ -49,6 +49,7 @@ struct sim_life {
  * @damage: entries on disk get damaged
  * @hopeless: any number of disks may lose data, so the group may have to wait forever
  * @evicts: entries are evicted from memory
+ * @loses_snapshots: nodes often restart without their snapshot, and with entries after it
  * @opened: the proposal that opened the session of each client, or NULL
  * @last: the last command of each client, or NULL
  * @rng: random state for choosing actions, separate from the simulation's
@@ -73,6 +74,7 @@ struct fuzz {
 	bool damage;
 	bool hopeless;
 	bool evicts;
+	bool loses_snapshots;
 	struct sim_prop *opened[FUZZ_CLIENTS];
 	struct sim_prop *last[FUZZ_CLIENTS];
 	u64 rng;

@@ -284,6 +284,10 @@ static void damage(struct fuzz *f, struct sim_node *n)
 {
 	struct sim_disk *d = &n->disk;
 
+	if (f->loses_snapshots) {
+		d->snap_gone = d->snap.of.index;
+		return;
+	}
 	if (d->snap.of.index && fuzz_percent(f, 50)) {
 		damage_snapshot(f, n);
 		if (fuzz_percent(f, 70))
@@ -394,6 +398,22 @@ static void act_snapshot(struct fuzz *f, struct sim_node *n)
 		compact(f, n);
 }
 
+/*
+ * A node fetches unapplied entries back only if its log goes beyond the leader's snapshot, and that
+ * snapshot covers the log's base. Chance alone hardly ever arranges that.
+ */
+static void lose_snapshot(struct fuzz *f, struct sim_node *n)
+{
+	const struct raft_status *leader = &leads(f, n)->st;
+
+	if (!n->disk.base)
+		act_snapshot(f, n);
+	else if (leader->snapshot < n->disk.base)
+		act_snapshot(f, leads(f, n));
+	else if (n->st.commit > leader->snapshot)
+		act_damage(f, n);
+}
+
 /* Evicted entries must be durable, and applied or, after the loss of a snapshot, committed. */
 static void act_evict(struct fuzz *f, struct sim_node *n)
 {
@@ -404,6 +424,10 @@ static void act_evict(struct fuzz *f, struct sim_node *n)
 		 fuzz_random(f, may + 1);
 	int err;
 
+	if (f->loses_snapshots) {
+		lose_snapshot(f, n);
+		return;
+	}
 	if (!f->evicts || !sim_alive(n))
 		return;
 	err = sim_evict(f->s, n, to);

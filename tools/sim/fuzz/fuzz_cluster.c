@@ -211,13 +211,16 @@ void fuzz_setup(struct fuzz *f)
 	f->transfers = fuzz_percent(f, 50);
 	f->reads = fuzz_percent(f, 60) || f->lasts;
 	f->sessions = fuzz_percent(f, 40);
-	f->snapshots = fuzz_percent(f, 50) || f->lasts;
-	f->damage = fuzz_percent(f, 30);
+	f->loses_snapshots = s->seed % 16 == 9;
+	f->snapshots = fuzz_percent(f, 50) || f->lasts || f->loses_snapshots;
+	f->damage = fuzz_percent(f, 30) || f->loses_snapshots;
 	/* If the voters can change, damage cannot be confined to a minority. */
 	f->hopeless = f->damage && (f->changes || fuzz_percent(f, 30));
 	f->evicts = fuzz_percent(f, 50);
 	if (f->evicts && fuzz_percent(f, 60))
 		s->window = fuzz_random(f, fuzz_percent(f, 50) ? 4 : 100);
+	if (f->loses_snapshots)
+		s->window = fuzz_random(f, 3);
 	if (s->seed % 8 == 5)
 		s->max_unwritten = 1024;
 	s->cfg.election_timeout = fuzz_between(f, 20, 200) * MS;

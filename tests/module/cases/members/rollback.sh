@@ -1,0 +1,141 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# rollback.sh - nodes that go back to a VM snapshot with memory, or are cloned from one.
+# machine: um
+#
+# Two starts from one copy of the files stand in for the snapshot. With a clock that is behind, both
+# get the same incarnation, and so issue the same serials.
+
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+resume() { move_clock -100000; boot "$@"; move_clock 100000; }
+save() {
+	local i
+	stop "$@"
+	for i; do cp -a "$TMP/node$i" "$TMP/saved$i"; done
+	resume "$@"
+}
+put_back() { rm -rf "$TMP/node${2:-$1}"; cp -a "$TMP/saved$1" "$TMP/node${2:-$1}"; }
+# The peers' replay windows would hold the node's packets back for as long as it had run.
+restart() { stop "$@"; boot "$@"; }
+
+stops_itself() {
+	refused 3 UNKNOWN ctl "$1" propose --timeout 60s new
+	shows "$1" failed invariant
+	status_says "$1" 'FAILED .*rolled back or cloned.*runbooks/vm-snapshot.rst'
+	klog_gets 'was rolled back or cloned while it ran'
+	unhealthy "$1" "$1" 'FAILED'
+}
+
+t_rollback() {
+	three
+	save 3
+	ctl 3 propose old
+	stop 3
+	put_back 3
+	restart 1 2
+	resume 3
+	stops_itself 3
+	has_log 1 old
+	on 3 leave g --force
+	joins 3 --replace 3
+	has_log 3 old
+}
+t "a rolled-back node stops instead of acknowledging a forgotten command, and joins again" t_rollback
+
+t_rollback_snapshot() {
+	local i
+	three
+	save 3
+	lines old 2 | propose g 3
+	raft_level g 1 2 3
+	stop 3
+	for i in 1 2; do snap $i --empty; done
+	put_back 3
+	restart 1 2
+	resume 3
+	stops_itself 3
+}
+t "so does a node that gets its forgotten commands in a snapshot" t_rollback_snapshot
+
+t_rollback_two() {
+	create --force
+	joins 2
+	save 2
+	ctl 2 propose old
+	stop 2
+	put_back 2
+	restart 1
+	resume 2
+	stops_itself 2
+	stop 1 2
+	on 1 recover g --create --yes-i-lost-the-majority >"$TMP/token"
+	on 2 leave g --force
+	joins 2
+	has_log 2 old
+}
+t "in a group of two, that stop costs the quorum, and the other node recovers every command" t_rollback_two 2
+
+t_rollback_all() {
+	local i
+	three
+	save 1 2 3
+	for i in 1 2 3; do ctl $i propose old; done
+	stop 1 2 3
+	for i in 1 2 3; do put_back $i; done
+	resume 1 2 3
+	for i in 1 2 3; do ctl $i propose "new$i"; done
+	for i in 1 2 3; do has_log $i "new1 new2 new3"; done
+}
+t "nodes that all go back to the same moment have no proof, and go on together" t_rollback_all
+
+t_rollback_clone() {
+	local mac
+	three
+	pull 3
+	save 3
+	put_back 3 4
+	mac=$(<"$RAFT_SYSFS/3/class/net/eth0/address")
+	ip -n n4 -batch - <<<"address flush dev eth0"$'\n'"link set eth0 address $mac"$'\n'"address add 10.77.0.3/24 dev eth0"
+	resume 4
+	ctl 4 propose --timeout 60s cloned
+	# The switch now delivers the address's packets to the original, while the clone keeps running.
+	pull 4
+	restart 1 2
+	mend 3
+	stops_itself 3
+	has_log 1 cloned
+}
+t "of two live copies of a node, the one that sees the other's command stops" t_rollback_clone 4
+
+t_founder_same_term() {
+	create --force
+	cp -a "$TMP/node1" "$TMP/saved1"
+	joins 2
+	joins 3
+	ctl 1 transfer g 2
+	raft_level g 1 2 3
+	stop 1
+	put_back 1
+	pull 1
+	boot 1
+	shows 1 role leader
+	shows 1 term "$(raft_get g 2 term)"
+	mend 1
+	shows 1 alarm diverged
+	shows 2 alarm diverged
+}
+t "a founder that goes back to before the joins leads in the group's term, and both leaders alarm" t_founder_same_term
+
+t_nonlocal_bind() {
+	local i
+	for i in 1 2; do ns $i sh -c 'echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind'; done
+	create --force 2>"$TMP/err"
+	! grep nonlocal "$TMP/err" || fail "a warning about the machine's own address"
+	cp -a "$TMP/node1" "$TMP/node2"
+	refused 0 'no interface has 10.77.0.1:7000.*ip_nonlocal_bind' boot 2
+	wipe 2
+	refused 0 'no interface has 10.77.0.22:7000' on 2 create g --force --log-size 1M --address 10.77.0.22
+}
+t "up and create warn of a copy or a typo that ip_nonlocal_bind lets through" t_nonlocal_bind 2
