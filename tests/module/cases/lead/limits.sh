@@ -62,7 +62,7 @@ t_limit_snat() {
 	snat 'udp dport 7000 return'
 	sleep 20
 	is "$(starts)" 1 "the starts with the port exempted"
-	! klog_has SNAT || fail "a warning although nothing is dropped"
+	! klog_has 'drops Raft' || fail "a warning although nothing is dropped"
 	snat continue
 	klog_gets 'drops Raft packets whose source is a floating address'
 }

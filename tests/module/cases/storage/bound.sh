@@ -136,10 +136,10 @@ t_damaged_large_survivor() {
 	leave_memory 80
 	is_refused
 	set_memory 31M
-	ctl 1 up "$RAFT_DIR/g.conf" --node 1 --lost-nothing
-	raft_down g 1
+	raft_up g 1
 	umount /mnt/t
-	on_machine 1 "raftctl recover $RAFT_DIR/g.conf --node 1 --create --yes-i-lost-the-majority"
-	is "$(ctl 1 tail g --last 1 --no-follow)" intact "the last recovered command"
+	raft_up g 2
+	ctl 1 propose -g g again
+	is "$(ctl 1 tail g --last 4 --no-follow | xargs)" "intact spoiled last again" "the repaired log"
 }
-t "a last survivor's damaged log starts with enough RAM or the advised Memory, and is recovered" t_damaged_large_survivor
+t "a last survivor's damaged log starts with enough RAM or Memory, and makes a quorum with the next node" t_damaged_large_survivor
