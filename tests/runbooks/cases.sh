@@ -304,7 +304,9 @@ t_all_vms() {
 	serves 3
 	unset 'WRITTEN[-1]'
 	for i in 1 2 3; do restore_vm $i; done
-	WHO['each restored machine']='1 2 3' HAND=([1]=boot_disconnected [3]=mend)
+	# The old nodes' last packets wait for ARP for three seconds, and recover would hear them.
+	reconnect() { sleep 4; mend "$1"; }
+	WHO['each restored machine']='1 2 3' HAND=([1]=boot_disconnected [3]=reconnect)
 	follow vm-snapshot 'All VMs were restored'
 	verify
 }
