@@ -83,9 +83,12 @@ compact() {
 }
 
 t_bound() {
-	local fault leads base peak over=''
+	local fault leads port base peak over=''
 	set_mtu 9000
 	slow_cluster $((10 * BOUND)) Memory=1M MaxUncommitted=512K MaxInflightBytes=512K ProposeTimeout=60s
+	# Evicted entries wait for an RCU grace period. In simulated time, a network without delay
+	# would deliver a whole backlog within one period.
+	for port in v2 v3; do bridge_tc add dev $port root netem delay 5ms; done
 	base=$(kernel_memory)
 	offer 1 $((5 * BOUND))
 	sample &
