@@ -176,6 +176,16 @@ for kernel in 4.18.0-553.el8_10.x86_64 5.14.0-1059-oem 5.15.0-185-generic 5.15.0
 done
 is "$(verdicts '6.12.1 armv7l')" "0 4 1" "up names a 32-bit kernel as the cause"
 
+# rejected MESSAGE: modprobe fails with MESSAGE. Prints the exit code of raftctl up, and how often it
+# shows MESSAGE and the advice for Secure Boot.
+rejected() {
+	install <(printf '#!/bin/sh\necho "modprobe: %s" >&2; exit 1\n' "$1") "$STANDIN/modprobe"
+	run ctl up "$tmp/demo.conf"
+	echo "$rc $(grep -c "$1" "$tmp/err") $(grep -c 'Secure Boot.*install.rst' "$tmp/err")"
+}
+is "$(rejected 'Key was rejected by service')" "4 1 1" "up names Secure Boot and its page"
+is "$(rejected 'Module raft not found')" "4 1 0" "up does not blame Secure Boot for a missing module"
+
 fresh
 STANDIN_FORBIDDEN=1 run ctl status
 has 'device policy forbids' "$tmp/err" "a container's device policy is not taken for file permissions"

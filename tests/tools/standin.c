@@ -178,12 +178,12 @@ int posix_spawnp(pid_t *pid, const char *file,
 		 char *const env[])
 {
 	bool found = strstr(getenv("PATH"), "/sbin");
-	char ssh[512];
+	char script[512];
 
-	/* The test's script replaces ssh, and plays the remote machine. */
-	snprintf(ssh, sizeof(ssh), "%s/ssh", getenv("STANDIN"));
-	if (!strcmp(file, "ssh"))
-		return REAL(posix_spawnp)(pid, ssh, actions, attr, argv, env);
+	/* The test's script replaces the program.  The real ssh must never run. */
+	snprintf(script, sizeof(script), "%s/%s", getenv("STANDIN"), file);
+	if (!strcmp(file, "ssh") || !access(script, X_OK))
+		return REAL(posix_spawnp)(pid, script, actions, attr, argv, env);
 	if (getenv("STANDIN_KERNEL"))
 		return REAL(posix_spawnp)(pid, "false", actions, attr, argv, env);
 	if (found) {
