@@ -137,6 +137,7 @@ systemctl stop raft-metrics.timer 'raft-backup@*.timer' 'raft-lead@*.service' ra
 %license LICENSES/GPL-2.0 LICENSES/Linux-syscall-note LICENSES/MIT
 /usr/src/raft-%{version}
 %{_prefix}/lib/modules-load.d/raft.conf
+%{_prefix}/lib/dracut/dracut.conf.d/raft.conf
 
 %files tools
 %license LICENSES/GPL-2.0 LICENSES/Linux-syscall-note LICENSES/MIT

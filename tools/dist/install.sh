@@ -42,6 +42,7 @@ tools() {
 		put 644 $dist/systemd/$file "$units/"
 	done
 	put 644 $dist/systemd/raft.modules-load.conf "$PREFIX/lib/modules-load.d/raft.conf"
+	put 644 $dist/dracut/raft.conf "$PREFIX/lib/dracut/dracut.conf.d/"
 	put 644 $dist/udev/60-raft.rules "$PREFIX/lib/udev/rules.d/"
 	for file in "$dist"/monitoring/*; do put 644 "$file" "$PREFIX/share/raft/"; done
 	put 644 tools/raftctl/raftctl.bash-completion "$PREFIX/share/bash-completion/completions/raftctl"
