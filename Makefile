@@ -66,6 +66,8 @@ modules_install: module
 		"$(DESTDIR)$(MODULEDIR)/$${kver:?modinfo failed}/updates/raft.ko"; \
 	[ -n "$(DESTDIR)" ] || PATH=$$PATH:/sbin depmod -a "$$kver"; \
 	echo "raft.ko is installed for Linux $$kver only. make dkms-install covers future kernels."
+	@[ -n "$(DESTDIR)" ] || ! PATH=$$PATH:/sbin dkms status -m raft 2>/dev/null | grep ^raft >&2 || \
+		echo "warning: DKMS has its own raft.ko, which modprobe may prefer, and which future kernels get. Replace it with make dkms-install." >&2
 tools-install: $(B)/raftctl $(B)/raftdump library
 	@$(INSTALL_FILES) install $(INSTALL_PARTS)
 etcd-install: $(B)/raft-etcd
