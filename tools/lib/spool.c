@@ -11,14 +11,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Prefer /var/tmp, because /tmp is often in memory. */
+#include "container.h"
+
 const char *spool_dir(void)
 {
 	const char *dir = getenv("TMPDIR");
 
-	if (dir && *dir)
-		return dir;
-	return access("/var/tmp", W_OK) ? "/tmp" : "/var/tmp";
+	return dir && *dir ? dir : rko_temporary_dir();
 }
 
 int spool_open(void)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR MIT */
 /*
- * container.h - opens the device, and explains errors in containers.  Shared with raftctl.
+ * container.h - finds the device and a writable folder in a container, and explains errors there.
+ * Shared with raftctl.
  */
 #ifndef _RAFTKO_CONTAINER_H
 #define _RAFTKO_CONTAINER_H
@@ -41,6 +42,17 @@ static inline int rko_device_open(const char *group, int flags)
 		return error;
 	fd = open(path, flags | O_CLOEXEC);
 	return fd < 0 ? -errno : fd;
+}
+
+/*
+ * The default folder for a large temporary file.  /tmp is often in memory.  /dev/shm always is, but
+ * it stays writable on a read-only root.
+ */
+static inline const char *rko_temporary_dir(void)
+{
+	if (!access("/var/tmp", W_OK))
+		return "/var/tmp";
+	return access("/tmp", W_OK) && !access("/dev/shm", W_OK) ? "/dev/shm" : "/tmp";
 }
 
 static inline bool rko_module_is_loaded(void)

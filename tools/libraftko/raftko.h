@@ -111,7 +111,8 @@ struct raftko_status {
  * @leader_changed: the leader or the term has changed.  A new leader's state may lag, so pass a
  *	barrier before you trust it
  * @warn: reports a problem that the library retries.  Without it, a failed snapshot is fatal
- * @snapshot_dir: directory for a snapshot's temporary file.  Default: $TMPDIR, /var/tmp or /tmp
+ * @snapshot_dir: directory for a snapshot's temporary file.  Default: $TMPDIR, or else the first
+ *	writable one of /var/tmp, /tmp and /dev/shm
  * @pending_max: bytes of all unfinished requests, beyond which a request returns -EAGAIN.
  *	Default: 64 MiB
  * @flags: RAFTKO_PACK, RAFTKO_LOAD_RAW, RAFTKO_SAVE_RAW, RAFTKO_SAVE_PAUSES

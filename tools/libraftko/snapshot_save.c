@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "container.h"
+
 #define RETRY_MS	1000
 #define STUCK_MS	5000	/* how long a save may keep the log full */
 #define BUSY_WARN_AT	5	/* warn after this many EBUSY errors */
@@ -19,14 +21,11 @@
 #define PROBE_MAX_MS	600000
 #define FULL_BYTES	(1 << 20)	/* a full disk may still report some room */
 
-/* /tmp is the last choice, because it is often in memory. */
 static const char *directory(const struct raftko *r)
 {
 	const char *dir = r->snapshot_dir ?: secure_getenv("TMPDIR");
 
-	if (dir && *dir)
-		return dir;
-	return access("/var/tmp", W_OK) ? "/tmp" : "/var/tmp";
+	return dir && *dir ? dir : rko_temporary_dir();
 }
 
 /* An unlinked file, or NULL with errno set. */

@@ -113,3 +113,26 @@ t_container_advice() {
 	grep MOVED "$TMP/out"
 }
 t "in such a container, each command either works or refers to the host" t_container_advice 2
+
+# read_only 'FOLDER...' COMMAND...: runs COMMAND where these folders are read-only.
+read_only() {
+	# shellcheck disable=SC2016
+	unshare --mount sh -ec 'for folder in $0; do mount -o bind,ro $folder $folder; done; exec env -u TMPDIR "$@"' "$@"
+}
+
+t_container_read_only() {
+	local folders expected=(/var/tmp /tmp /dev/shm) total=0
+	host_up a
+	for folders in '' /var/tmp '/var/tmp /tmp'; do
+		touch -d @0 /var/tmp /tmp /dev/shm
+		read_only "$folders" "$RAFT_TOOLS/example-total" a &
+		# These commands exceed the log, so they need snapshots.
+		printf '%32000s\n' {1..40} | host_ctl propose -g a >/dev/null
+		is "$(host_ctl propose -g a --result 1)" $((total + 1)) "the total"
+		read_only "$folders" "$RAFT_TOOLS/raftctl" backup a - >"$TMP/backup"
+		is "$(find /var/tmp /tmp /dev/shm -maxdepth 0 -newermt @1)" "${expected[total++]}" "the folder in use"
+		pkill -x example-total
+		wait $! || :
+	done
+}
+t "on a read-only root, snapshots and backups use /dev/shm, but only as the last choice" t_container_read_only 1

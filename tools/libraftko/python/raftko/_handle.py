@@ -102,7 +102,8 @@ class Handle:
                        or a function that returns this once lock_file is locked
         save_in_child  call save() in a forked process, so that it does not block the loop.  For a
                        state on disk, commands wait until the child has ended
-        snapshot_dir   for the temporary file of a snapshot; default $TMPDIR or /var/tmp
+        snapshot_dir   for the temporary file of a snapshot; default $TMPDIR, or else the first
+                       writable one of /var/tmp, /tmp and /dev/shm
         pending_max    bytes of all unfinished requests; default 64 MiB
         load_raw       also load snapshots without the library's header
         save_raw       write snapshots without it
