@@ -18,7 +18,8 @@
 	"this is not the host's network namespace: a container needs it to see the host's groups"
 
 #define RKO_DEVICE_HINT \
-	"a container needs --device /dev/raft, or for one group /dev/raft-NAME/log:/dev/raft"
+	"a container needs --device /dev/raft, or for one group /dev/raft-NAME/log:/dev/raft; " \
+	"a systemd unit needs DeviceAllow=, and with PrivateDevices= also BindPaths="
 
 /*
  * Open /dev/raft or, if that is missing or forbidden, the device of @group, which may be NULL.
@@ -60,11 +61,16 @@ static inline bool rko_module_is_loaded(void)
 	return !access("/sys/module/raft", F_OK);
 }
 
-/* The first sysctl exists in every network namespace, and the second only in the host's. */
+/* This sysctl exists only in the host's network namespace. */
+static inline bool rko_network_is_host(void)
+{
+	return !access("/proc/sys/net/core/netdev_max_backlog", F_OK);
+}
+
+/* This sysctl exists in every network namespace.  Without /proc/sys, both functions say no. */
 static inline bool rko_network_is_private(void)
 {
-	return !access("/proc/sys/net/core/somaxconn", F_OK) &&
-	       access("/proc/sys/net/core/netdev_max_backlog", F_OK);
+	return !access("/proc/sys/net/core/somaxconn", F_OK) && !rko_network_is_host();
 }
 
 /* Explain the negative @error of opening /dev/raft.  NULL if a container is no likely cause. */
@@ -77,7 +83,7 @@ static inline const char *rko_device_hint(int error)
 	if (error == -ENOENT)
 		return "no device, but the module is loaded: " RKO_DEVICE_HINT;
 	if (error == -ENODEV || error == -ENXIO)
-		return "/dev/raft is stale: restart a container after the module was reloaded";
+		return "/dev/raft is stale: re-create a container after the module was reloaded";
 	return NULL;
 }
 

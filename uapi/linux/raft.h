@@ -793,7 +793,7 @@ struct raft_ioc_fence {
  * The node keeps its lease meanwhile, but appends no commands.  Watch @transferring of struct
  * raft_ioc_status, prepare for the hand-over, and then repeat the report without the flag.
  *
- * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
+ * Needs either device opened for writing, and see @state_gid of struct raft_ioc_start.
  */
 struct raft_ioc_fit {
 	__u32 size;

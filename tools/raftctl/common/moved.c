@@ -4,6 +4,7 @@
  */
 #include "common.h"
 
+#include <ifaddrs.h>
 #include <string.h>
 
 #include "container.h"
@@ -25,6 +26,20 @@ bool ctl_same_address(const struct raft_ioc_member *a, const struct raft_ioc_mem
 }
 
 /*
+ * Can this process list the addresses of @group's network?  A sandbox may forbid netlink, and a
+ * group's device also works from other network namespaces.
+ */
+static bool sees_addresses(const char *group)
+{
+	struct ifaddrs *all;
+
+	if (getifaddrs(&all))
+		return false;
+	freeifaddrs(all);
+	return rko_network_is_host() || !raft_ioc_is_confined(group);
+}
+
+/*
  * Does this node's actual address differ from the address that the group has for it?  A pending
  * change from raftctl renumber takes precedence over the address in the log.
  */
@@ -38,13 +53,7 @@ bool ctl_has_moved(const struct ctl_snapshot *snap)
 	logged = self->moving_to.id ? self->moving_to : ctl_peer_address(self);
 	if (!ctl_same_address(&logged, &snap->st.listen))
 		return true;
-	if (raft_addr_is_local(&logged))
-		return false;
-	/*
-	 * The address is not on any local interface.  That proves nothing in a container that uses
-	 * a per-group device, because the container cannot see the host's addresses.
-	 */
-	return !(rko_network_is_private() && raft_ioc_is_confined(snap->st.name));
+	return !raft_addr_is_local(&logged) && sees_addresses(snap->st.name);
 }
 
 static void moved_print(FILE *out, const struct raft_ioc_status *st, const struct raft_ioc_peer *p)

@@ -501,6 +501,10 @@ static int ctl_metrics(int argc, char **argv)
 		return ctl_usage("unexpected argument \"%s\": metrics covers all groups",
 				 argv[optind]);
 	fd = raft_ioc_open(O_RDONLY);
+	if (fd == -EACCES) {
+		ctl_warn(RAFT_DEVICE " is for root only, or for its group, and metrics needs it to cover all groups: run it as root");
+		return CTL_FAILED;
+	}
 	if ((fd != -ENOENT && fd != -ENXIO) || rko_module_is_loaded())
 		code = ctl_each_group(group_add, &all);
 	if (fd >= 0)

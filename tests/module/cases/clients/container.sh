@@ -24,7 +24,7 @@ t_container() {
 	for command in status metrics; do refused 4 "$missing" contained 1 none raftctl $command; done
 	refused 4 "$missing" contained 1 none raftctl up "$RAFT_DIR/g.conf" --node 1
 	! grep modprobe "$TMP/err" || fail "up tries to load a loaded module"
-	refused 4 stale contained 1 9999 raftctl status
+	refused 4 'stale: re-create' contained 1 9999 raftctl status
 	for command in example-total raft-etcd; do
 		refused 1 "$missing" contained 1 none $command
 		refused 1 stale contained 1 9999 $command

@@ -68,6 +68,8 @@ t_device_user() {
 		# shellcheck disable=SC2086
 		refused 1 'for root only' as_nobody "$TMP/raftctl" $words
 	done
+	refused 1 'for root only.*run it as root' as_nobody "$TMP/raftctl" metrics
+	! grep 'name it' "$TMP/err" || fail "metrics takes no name"
 	refused 1 'Permission denied' as_nobody "$TMP/example-total" b
 	refused 1 'Permission denied' as_nobody cat /dev/raft-b/log
 	refused 1 'Permission denied' as_nobody bash -c 'echo x >/dev/raft-b/log'
