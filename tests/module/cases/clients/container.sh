@@ -136,3 +136,31 @@ t_container_read_only() {
 	done
 }
 t "on a read-only root, snapshots and backups use /dev/shm, but only as the last choice" t_container_read_only 1
+
+worker_inside() { RAFT_TOOLS=$TOP/tests/module/progs confined /dev/raft worker.py "$1" "$TMP"; }
+
+# worker_holds RECIPE TICKET: a worker on the host takes TICKET, and keeps working on it.
+worker_holds() {
+	"$TOP/tests/module/progs/worker.py" "$1" "$TMP" hold >"$TMP/held" &
+	until_true grep -x "$2" "$TMP/held"
+}
+
+t_container_workers() {
+	local recipe unlocked
+	recipe=$(sed -n '/^   with open(folder/,/^$/ { s/^   //; s/b"front"/b"1"/; p }' "$TOP/Documentation/use/state-machine.rst")
+	unlocked=$(grep -v flock <<<"$recipe")
+	use_python_package
+	host_up a
+	"$RAFT_TOOLS/example-total" a &
+	worker_holds "$recipe" 1
+	refused 1 BlockingIOError worker_inside "$recipe"
+	kill -KILL $!
+	wait $! || :
+	is "$(worker_inside "$recipe")" 1 "the crashed worker's ticket"
+	is "$(worker_inside "$recipe")" 2 "the next ticket"
+
+	worker_holds "$unlocked" 3
+	refused 1 RuntimeError "$TOP/tests/module/progs/worker.py" "$unlocked" "$TMP"
+	is "$(worker_inside "$unlocked")" 3 "the ticket of a container without the lock"
+}
+t "by the manual's recipe, two containers with one stored session never work on the same ticket" t_container_workers 2

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
-"""Marks stored sessions as in use on this node, until their object, nodes or process end.
+"""Marks stored sessions as in use, until their object, nodes or process end.
 
-The library does not know the caller's file.  But a node belongs to a network namespace, so each
-session locks one byte of the namespace's file.  One descriptor serves any number of sessions, and a
-forked child inherits no lock."""
+The library does not know the caller's file.  So each session locks one byte of the network
+namespace's file, which excludes only the callers in that namespace.  One descriptor serves any
+number of sessions, and a forked child inherits no lock."""
 
 from __future__ import annotations
 

@@ -70,7 +70,8 @@ class BaseSession(Generic[AnyNode]):
         replace the previous ones durably.  After the restart, pass the last bytes as resume.  If
         the attribute command is then set, retry() completes that command and returns its result.
         Each caller needs its own bytes: if they are stale or in use, new commands get a new
-        session.  retry() raises RuntimeError while another caller on this node uses them.
+        session.  retry() raises RuntimeError while another caller in this network namespace uses
+        them.  It cannot see a caller in another container, so flock() a file beside the bytes.
 
         id and history continue a session from node.session(); its next command is number + 1.
         Without history, the id may name the session of another caller after a restore."""
