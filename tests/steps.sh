@@ -444,6 +444,11 @@ bench_hosts() { $suites/bench-hosts.sh; }
 nginx() { $suites/nginx.sh; }
 lab() { $lab/selftest.sh "$@"; }
 
+containers() {
+	$lab/deps.sh cases podman
+	$suites/containers.sh "t_$1"
+}
+
 readme() {
 	tap_include README $suites/readme.sh
 	! has_headers "README, newest kernel" newest || tap_include "README, newest kernel" $suites/readme.sh stock-newest

@@ -28,6 +28,7 @@ parts_of() {
 	*:mutants) echo simulator unit paper ;;
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
+	*:containers) echo service podman ;;
 	*:ports) echo gcc15 clang musl python39 ;;
 	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;

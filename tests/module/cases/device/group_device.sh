@@ -92,9 +92,12 @@ t_device_namesake() {
 	ctl 1 start a --node 1 --peer 1=10.77.0.1:7000 --log "$TMP/namesake.log" --log-size 1M
 	ctl 1 propose -g a inner
 	ns 1 sh -c 'echo outer >/dev/raft-a/log'
-	is "$(raft_log a 1), $(host_log a)" "inner, outer" "the logs"
+	cp "$RAFT_TOOLS/raftctl" "$TMP"
+	chown 65534 /dev/raft-a/log
+	ns 1 setpriv --reuid 65534 "$TMP/raftctl" propose -g a unprivileged
+	is "$(raft_log a 1), $(host_log a)" "inner, outer unprivileged" "the logs"
 }
-t "a namespace's programs do not fall back to the host's group of the same name" t_device_namesake 1
+t "in a namespace, a name means the host's group only to a program without /dev/raft" t_device_namesake 1
 
 t_device_reload() {
 	local name
@@ -149,12 +152,12 @@ t_device_race() {
 }
 realtime "opening a group's device races with stop and unload" t_device_race 1
 
-security_line() { grep -oP "^    \K$1.*" "$TOP/Documentation/operate/security.rst"; }
+manual_lines() { grep -oP "^    \K$1.*" "$TOP/Documentation/use/run.rst"; }
 
 t_device_udev() {
 	local user='setpriv --reuid nobody --regid app --clear-groups'
 	systemd_boot 1
-	security_line SUBSYSTEM | at 1 'cat >/etc/udev/rules.d/61-demo.rules'
+	at 1 "$(manual_lines echo)"
 	at 1 'getent group app || groupadd --system app; systemctl start udev'
 	host_up demo other
 	at 1 "udevadm settle; $user raftctl propose -g demo x"
@@ -167,7 +170,7 @@ t_device_allow() {
 	grep -qw __cgroup_bpf_check_dev_permission /proc/kallsyms || lacking um "device policy"
 	host_up demo other
 	systemd_boot 1
-	unit_file 1 app@.service '[Service]' Type=oneshot "$(security_line DeviceAllow)" \
+	unit_file 1 app@.service '[Service]' Type=oneshot "$(manual_lines DeviceAllow)" \
 		'ExecStart=/usr/local/sbin/raftctl propose -g %i x'
 	at 1 'systemctl start app@demo; ! systemctl start app@other'
 	journal 1 | grep 'device policy'
@@ -180,8 +183,8 @@ t_device_late_rule() {
 	at 1 'getent group app || groupadd --system app; systemctl start udev'
 	host_up demo other
 	at 1 'udevadm settle'
-	security_line SUBSYSTEM | at 1 'cat >/etc/udev/rules.d/61-demo.rules'
-	at 1 "$(security_line udevadm)"
+	at 1 "$(manual_lines echo)"
+	at 1 "$(manual_lines udevadm)"
 	at 1 'udevadm settle'
 	is "$(stat -c '%G %a' /dev/raft-{demo,other}/log | xargs)" "app 660 root 600" "the devices"
 }

@@ -192,16 +192,3 @@ t_recipe_etcd_password() {
 	etcd_answers 'user name is empty'
 }
 t "raft-etcd@ gets a password" t_recipe_etcd_password 1
-
-t_recipe_state_machine() {
-	demo 1
-	unit_file 1 total.service "$(sed -n '/^   \[Unit]/,/WantedBy/s/^   //p' "$TOP/Documentation/use/state-machine.rst")"
-	use_python_package
-	install <(echo '#!/bin/bash'; declare -p LD_LIBRARY_PATH PYTHONPATH; echo "exec python3 $TOP/examples/total.py \$1") \
-		"$SYSTEMD_STAGE/usr/local/sbin/total"
-	at 1 'systemctl enable --now total; sleep 3'
-	is "$(total 1 2)" 2 "the total"
-	at 1 'systemctl restart raft@demo; sleep 5'
-	is "$(total 1 3)" 5 "the total after the group's restart"
-}
-t "a state machine's unit returns with its group" t_recipe_state_machine 1
