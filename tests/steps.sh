@@ -121,6 +121,11 @@ deb() {
 	tests/tools/deb.sh --long
 }
 
+server() {
+	$lab/deps.sh vm deb
+	tests/server/run.sh "$1"
+}
+
 # --- On the host -------------------------------------------------------------
 
 style() { ! needs style git python3 || tests/style.sh "--$TIER"; }

@@ -29,6 +29,7 @@ parts_of() {
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
 	*:containers) echo service podman ;;
+	*:server) echo packages image install upgrade kernel source ;;
 	*:ports) echo gcc15 clang musl python39 ;;
 	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;
