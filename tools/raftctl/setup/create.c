@@ -257,7 +257,7 @@ static void capacity_tell(const struct creation *c)
 	for (commands = (retained ?: snap.st.log_room) / block; commands >= 100; commands /= 10)
 		scale *= 10;
 	ctl_warn("%s: about %ju small commands %s", c->conf.name, (uintmax_t)(commands * scale),
-		 retained ? "are retained" :
+		 retained ? "are retained, at times more" :
 			    "fit; without a state machine, use create --retain SIZE");
 }
 

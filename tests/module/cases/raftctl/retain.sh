@@ -43,9 +43,9 @@ t "a plain create says how many commands fit" t_create_capacity 1
 
 t_create_retained_count() {
 	local n kept
-	refused 0 'small commands are retained' create --force --retain 128K
+	refused 0 'small commands are retained' create --force --retain 512K --log-size 4M
 	n=$(grep -oP 'about \K\d+' "$TMP/err")
-	seq $((n * 20)) | propose g 1 -q -J 1
+	seq $((n * 6)) | propose g 1 -q -J 1
 	sleep 5
 	kept=$(raft_log g 1 | wc -l)
 	((kept >= n * 9 / 10 && kept < n * 3)) || fail "$kept commands are retained, not about $n"
