@@ -28,9 +28,14 @@ is_thorough() {
 }
 
 scenarios() {
-	local files
+	local file files
 	# A scenario about a feature that a release lacks has a line "# Not with: VERSION...".
 	mapfile -t files < <(grep -L "^# Not with:.* $version" tests/scenarios/released/*.scn)
+	# An ordinary scenario can name the nodes that may run 0.5.
+	[ "$version" != 98e9e5e0 ] || for file in $(grep -rl '^# Also with 0.5 on:' tests/scenarios); do
+		files+=("build/released/$version/${file##*/}")
+		sed 's/^# Also with 0.5 on:/released/' "$file" >"${files[-1]}"
+	done
 	"build/raft-sim-$version" run "${files[@]}" 2>&1 | tests/scenario-tap.sh ${#files[@]}
 }
 
