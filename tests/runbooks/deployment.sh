@@ -124,7 +124,9 @@ serves() {
 	patiently web_answers "$@"
 	((token >= seen_token)) || fail "the fencing token went back from $seen_token to $token"
 	seen_token=$token
-	is "$(pgrep -cxf "$SERVER")" 1 "the number of web servers"
+	# The server forks for each request, so count only the processes whose parent is no server.
+	is "$(pgrep -xf "$SERVER" | xargs ps -o pid=,ppid= -p |
+		awk '{ parent[$1] = $2 } END { for (p in parent) n += !(parent[p] in parent); print n }')" 1 "the number of web servers"
 	for i; do patiently etcd_is_ready "$i"; done
 	clients_write "$1"
 }
