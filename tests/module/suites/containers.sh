@@ -52,7 +52,7 @@ survives() {
 	grep -P '^CapEff:\t0+$' "/proc/$before/status"
 	bash -c "$(grep -oP '``\Kfind /proc[^`]*' Documentation/runbooks/upgrade.rst) || :" | grep "^/proc/$before/"
 	touch -d @0 /var/lib/total
-	printf '%32000s\n' {1..40} | at 1 'raftctl propose -g demo --timeout 1m' >/dev/null
+	for _ in {1..20}; do until_true host_ctl propose -q -g demo "$(printf %60000s x)"; done
 	total_is 10 "the total after more commands than the log holds"
 	is "$(pgrep -x total)" "$before" "the process after its snapshots"
 	[ "$(stat -c %Y /var/lib/total)" != 0 ] || fail "the snapshots have not used the unit's folder"

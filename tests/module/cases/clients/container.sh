@@ -127,8 +127,8 @@ t_container_read_only() {
 		touch -d @0 /var/tmp /tmp /dev/shm
 		read_only "$folders" "$RAFT_TOOLS/example-total" a &
 		# These commands exceed the log, so they need snapshots.
-		printf '%32000s\n' {1..40} | host_ctl propose -g a >/dev/null
-		is "$(host_ctl propose -g a --result 1)" $((total + 1)) "the total"
+		for _ in {1..20}; do until_true host_ctl propose -q -g a "$(printf %60000s x)"; done
+		is "$(until_true host_ctl propose -g a --result 1)" $((total + 1)) "the total"
 		read_only "$folders" "$RAFT_TOOLS/raftctl" backup a - >"$TMP/backup"
 		is "$(find /var/tmp /tmp /dev/shm -maxdepth 0 -newermt @1)" "${expected[total++]}" "the folder in use"
 		pkill -x example-total
