@@ -20,8 +20,11 @@ block() { awk -v n="$1" '/^[^ ]/ { inside = 0 } inside { print substr($0, 5) } /
 
 # Only the groups of the host's network have a device, so machine 1 gets that network.
 host_machine() {
-	mount --bind /proc/1/ns/net /run/netns/n1
-	trap 'systemd_shutdown 1; umount /run/netns/n1' EXIT
+	ip netns delete n1
+	ip netns attach n1 1
+	trap 'systemd_shutdown 1' EXIT
+	# The machine mounts the host's sysfs again, which fails directly on top of itself.
+	{ machine_fstab "$TMP/node1"; echo 'cover /sys tmpfs rw'; } >"$TMP/node1.fstab"
 	install "$RAFT_TOOLS/example-total" /usr/local/bin/total
 	install "$RAFT_TOOLS/libraftko.so.0" /usr/lib
 	systemd_boot 1
