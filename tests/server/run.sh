@@ -16,7 +16,7 @@ cd "$top" || exit 2
 . tests/server/image.sh
 [[ $* == @(packages|image|install|upgrade|kernel|source) ]] || die "which part? see the top of this file"
 OLD=98e9e5e0 out=$top/build/server disk=$top/build/server/running.raw
-trap 'umount -q "$root"; rm -rf --one-file-system "$tmp"' EXIT
+trap 'umount "$root" 2>/dev/null; rm -rf --one-file-system "$tmp"' EXIT
 
 # must NAME COMMAND...: a failure ends the part.
 must() {
