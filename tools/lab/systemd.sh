@@ -62,7 +62,7 @@ systemd_boot() {
 				exec env -i container=lab SYSTEMD_GENERATOR_PATH=/none SYSTEMD_LOG_TARGET=journal \
 					/lib/systemd/systemd --show-status=no'" </dev/null &>"$TMP/node$i.console" &
 		)
-		RAFT_PATIENCE=10 until_true systemd_is_up "$i" "$cgroup" ||
+		RAFT_PATIENCE=90 until_true systemd_is_up "$i" "$cgroup" ||
 			{ echo "machine $i does not boot: $(<"$TMP/node$i.console")" >&2; return 1; }
 	done
 }
