@@ -112,11 +112,12 @@ podman_image() {
 	printf '%s\n' '[engine]' 'runtime = "crun"' 'cgroup_manager = "cgroupfs"' 'events_logger = "none"' >/etc/containers/containers.conf
 	install "$RAFT_TOOLS/raftctl" /usr/local/bin
 	ldd "${programs[@]}" | grep -oP '/\S+(?= \()' | sort -u | tar -chf "$TMP/image.tar" -T - "${programs[@]}"
-	at 1 "podman import $TMP/image.tar localhost/total"
+	at 1 "podman import $TMP/image.tar localhost/total; podman run --rm --network none localhost/total /bin/sh -c :"
 }
 
 t_podman() {
 	local run='podman run --rm' propose='localhost/total /usr/local/bin/raftctl propose -g demo --result 1'
+	echo +pids >/sys/fs/cgroup/cgroup.subtree_control
 	host_machine
 	podman_image
 	survives 4
