@@ -4,8 +4,8 @@
 #   released/VERSION/disk   disk.c with that disk format; released/disk has today's
 
 RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASED_VERSIONS[*]}')
-# -DVERSION_<commit>=N for each, counting from the oldest.
-VERSION_NUMBERS := $(shell printf '%s\n' $(RELEASED_VERSIONS) | tac | awk '{ print "-DVERSION_" $$1 "=" NR }')
+# -DVERSION_<COMMIT>=N for each, counting from the oldest.
+VERSION_NUMBERS := $(shell printf '%s\n' $(RELEASED_VERSIONS) | tac | awk '{ print "-DVERSION_" toupper($$1) "=" NR }')
 
 # What shim.c converts, and members that only one of the two cores has: see layout.py.
 SHIM_HANDLES_98e9e5e0 := config hard_state persist update status peer_status
@@ -37,7 +37,7 @@ $2/released.h: $(addprefix tests/released/,shim.sh cached.sh renamed.sed)
 $2/shim.o: $(addprefix tests/released/,shim.c layout.py build.mk) $2/released.h \
 		$(B)/released/today.o tools/sim/world/world.h tools/sim/state/state.h
 	$(COMPILER_plain) $(HOSTFLAGS_EXTRA) $(INCLUDES) -Itools/sim -I$2 \
-		$(VERSION_NUMBERS) -DVERSION=VERSION_$1 -Werror=undef \
+		$(VERSION_NUMBERS) -DVERSION=VERSION_$$(shell echo $1 | tr a-f A-F) -Werror=undef \
 		-Wno-missing-prototypes -fno-eliminate-unused-debug-types -c -o $2/unchecked.o $$<
 	tests/released/layout.py $2/unchecked.o $(SHIM_HANDLES_$1)
 	mv $2/unchecked.o $$@

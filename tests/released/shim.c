@@ -7,10 +7,13 @@
  * version.  Structures with the same layout in both versions are passed on, and layout.py checks
  * that.  The others are converted.
  *
- * build.mk numbers the releases in their order, as VERSION_<commit>.  VERSION is the one in use.
+ * build.mk numbers the releases in their order, as VERSION_<COMMIT>.  VERSION is the one in use.
  */
 #include "world/world.h"
 #include "transport/window.h"
+
+/* released.h compares each released constant with today's, and today's sources lack this mask. */
+#define RAFT_SPACE_REPORTED	(RAFT_SPACE_SENT & ~RAFT_SPACE_BAD_DISK)
 #include "released.h"
 
 /* With --wrap, __real_X is the current core's function X. */
@@ -75,18 +78,18 @@ static bool is_released(const struct raft *r)
 void sim_released(struct raft *r, bool released)
 {
 	((u8 *)r)[mark_at()] = released;
-#if VERSION == VERSION_24b59c5
+#if VERSION == VERSION_24B59C5
 	sim_released_is_24b59c5 = true;
 #endif
 }
 
-#if VERSION < VERSION_094d15e
+#if VERSION < VERSION_094D15E
 #define SINCE_094D15E(...)
 #else
 #define SINCE_094D15E(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_6c57f27
+#if VERSION < VERSION_6C57F27
 #define SINCE_6C57F27(...)
 /* These cores have no congestion window, and pin no snapshot. */
 #define released_window_to(r, id)	NULL
@@ -95,25 +98,25 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_6C57F27(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_18b4598d
+#if VERSION < VERSION_18B4598D
 #define SINCE_18B4598D(...)
 #else
 #define SINCE_18B4598D(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_556d589b
+#if VERSION < VERSION_556D589B
 #define SINCE_556D589B(...)
 #else
 #define SINCE_556D589B(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_2b337fc3
+#if VERSION < VERSION_2B337FC3
 #define SINCE_2B337FC3(...)
 #else
 #define SINCE_2B337FC3(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_98e9e5e0
+#if VERSION < VERSION_98E9E5E0
 #define SINCE_98E9E5E0(...)
 #else
 #define SINCE_98E9E5E0(...)	__VA_ARGS__
