@@ -119,8 +119,8 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 }
 
 /*
- * Diagnose a leader that gets no replies from this node.  RAFT_MAP_UNHEARD must persist for a while,
- * because the first heartbeats after any outage also carry it.
+ * Diagnose a leader that gets no replies from this node.  RAFT_MAP_UNHEARD must persist for a
+ * while, because the first heartbeats after any outage also carry it.
  */
 static void note_leader(struct raft_link *link, struct raft_net_peer *peer,
 			const struct raft_msg *m)
