@@ -19,8 +19,9 @@ static bool may_be_copy(const struct raft_entry *own, const struct raft_entry *e
 	if (e->type != own->type || e->client != own->client ||
 	    e->client_serial != own->client_serial)
 		return false;
-	return !e->len ||
-	       (e->len == own->len && raft_payload_equal(e->payload, own->payload, e->len));
+	if (!e->len || !e->payload)
+		return true;
+	return e->len == own->len && raft_payload_equal(e->payload, own->payload, e->len);
 }
 
 /* @e names this node and its incarnation. Is it a proposal that this node has not made? */
