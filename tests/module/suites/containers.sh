@@ -105,11 +105,12 @@ t_service() {
 	sandboxed 'raftctl status demo' PrivateNetwork=no | grep MOVED
 }
 
-# The guest has no D-Bus, and its root is an overlay already.
+# The machine has neither D-Bus nor cgroup controllers, and its root is an overlay already.
 podman_image() {
 	local programs=(/usr/local/bin/total /usr/local/bin/raftctl /bin/sh)
 	printf '%s\n' '[storage]' 'driver = "vfs"' 'graphroot = "/lab/images"' 'runroot = "/run/containers"' >/etc/containers/storage.conf
-	printf '%s\n' '[engine]' 'runtime = "crun"' 'cgroup_manager = "cgroupfs"' 'events_logger = "none"' >/etc/containers/containers.conf
+	printf '%s\n' '[containers]' 'pids_limit = 0' \
+		'[engine]' 'runtime = "crun"' 'cgroup_manager = "cgroupfs"' 'events_logger = "none"' >/etc/containers/containers.conf
 	install "$RAFT_TOOLS/raftctl" /usr/local/bin
 	ldd "${programs[@]}" | grep -oP '/\S+(?= \()' | sort -u | tar -chf "$TMP/image.tar" -T - "${programs[@]}"
 	at 1 "podman import $TMP/image.tar localhost/total; podman run --rm --network none localhost/total /bin/sh -c :"
@@ -117,7 +118,6 @@ podman_image() {
 
 t_podman() {
 	local run='podman run --rm' propose='localhost/total /usr/local/bin/raftctl propose -g demo --result 1'
-	echo +pids >/sys/fs/cgroup/cgroup.subtree_control
 	host_machine
 	podman_image
 	survives 4
