@@ -64,13 +64,23 @@ lost_snapshot_end() {
 
 # --- The test --------------------------------------------------------------------
 
-# Appends the kernel's unreclaimable memory to a file, in KiB. Starting no process keeps this cheap.
+# Prints the KiB that are neither free nor reclaimable, and belong to no file or process. The slab
+# counters would miss large received commands, which get whole pages. Starting no process keeps this cheap.
+unreclaimable() {
+	local text field kib
+	read -rd '' text </proc/meminfo || :
+	[[ $text =~ MemTotal:\ +([0-9]+) ]]
+	kib=${BASH_REMATCH[1]}
+	for field in MemFree Active Inactive SReclaimable KernelStack PageTables; do
+		[[ $text =~ $field:\ +([0-9]+) ]]
+		kib=$((kib - BASH_REMATCH[1]))
+	done
+	echo $kib
+}
+
 sample() {
-	local text
 	while :; do
-		read -rd '' text </proc/meminfo || :
-		[[ $text =~ SUnreclaim:\ +([0-9]+).*VmallocUsed:\ +([0-9]+) ]]
-		echo $((BASH_REMATCH[1] + BASH_REMATCH[2])) >>"$TMP/samples"
+		unreclaimable >>"$TMP/samples"
 		read -r -t 0.05 -u "$RAFT_SILENT_PIPE" _ || :
 	done
 }
@@ -89,7 +99,9 @@ t_bound() {
 	# Evicted entries wait for an RCU grace period. In simulated time, a network without delay
 	# would deliver a whole backlog within one period.
 	for port in v2 v3; do bridge_tc add dev $port root netem delay 5ms; done
-	base=$(kernel_memory)
+	# MemFree omits the free pages that a CPU caches, so keep them few.
+	echo 100000 >/proc/sys/vm/percpu_pagelist_high_fraction
+	base=$(unreclaimable)
 	offer 1 $((5 * BOUND))
 	sample &
 	for fault in $FAULTS; do
