@@ -5,8 +5,9 @@
 # leader or a follower has. TAP on stdout.
 #
 # The logs are ten times as large as the bound, and each fault gets a load of twice the bound. The
-# three nodes share the kernel, so the bound is for all of them: 16 MiB of unwritten entries on one
-# leader, and 4 MiB for each node's cache, proposals and buffers.
+# three nodes share the kernel, so the bound is for all of them. One leader has 16.5 MiB of
+# unwritten entries, which take 19 MiB in whole pages. Each node has 5 MiB for its cache, its
+# proposals and the buffers that tuning.rst lists.
 # machine: um-sim --faults -m 2560 -t 1800
 # shellcheck source=tools/lab/guest.sh
 . "$(dirname "$0")/../../../tools/lab/guest.sh"
@@ -18,7 +19,7 @@ for file in lib shared slow_disk; do
 done
 touch "$LAB_EXPECT"
 
-BOUND=28	# MiB
+BOUND=34	# MiB
 FAULTS=${*:-slow_disk hung_disk disk_error unreadable paused partition deaf mute lossy crash lost_snapshot}
 
 # --- Faults of node 1. Each FAULT_end first checks that the fault has struck. -----
