@@ -401,7 +401,7 @@ static inline void case_parts_in_order(struct raft_case_env *env)
 	u8 *meta;
 
 	for (i = 0; i < 3; i++)
-		case_propose(c, 1, 10);
+		case_propose(c, 2, 10);
 	case_settle(c);
 	meta = case_image(c, 1, 4, &s);
 	other = s;
@@ -609,7 +609,7 @@ static inline void case_installed_at_leader(struct raft_case_env *env)
 	};
 
 	for (i = 0; i < 3; i++)
-		case_propose(c, 1, 10);
+		case_propose(c, 2, 10);
 	case_settle(c);
 	meta = case_image(c, 1, 4, &s);
 	case_part(d, 1, 0, (u32)s.total, &s);
