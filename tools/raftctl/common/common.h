@@ -77,9 +77,11 @@ struct ctl_snapshot {
 #define CTL_ST_FEATURE(...)	CTL_FEATURE(struct raft_ioc_status, state_gid, __VA_ARGS__)
 #define CTL_PEER_FEATURE(...)	CTL_FEATURE(struct raft_ioc_peer, key, __VA_ARGS__)
 
-/* ctl.c */
+/* warn.c */
 __attribute__((format(printf, 1, 2))) void ctl_warn(const char *fmt, ...);
 __attribute__((format(printf, 1, 2))) int ctl_usage(const char *fmt, ...);
+
+/* ctl.c */
 int ctl_host_check(const char *group);
 int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 	     const char *log);

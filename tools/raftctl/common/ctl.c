@@ -1,53 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ctl.c - messages, exit codes, arguments and attaching: shared by all subcommands.
+ * ctl.c - the kernel's errors, exit codes, arguments and attaching: shared by all subcommands.
  */
 #include "common.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-static void warn_va(const char *fmt, va_list ap)
-{
-	progress_finish();
-	fflush(stdout);
-	fputs("raftctl: ", stderr);
-	vfprintf(stderr, fmt, ap);
-	putc('\n', stderr);
-}
-
-/**
- * ctl_warn() - print a message on stderr
- * @fmt: as printf, without a newline
- */
-void ctl_warn(const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	warn_va(fmt, ap);
-	va_end(ap);
-}
-
-/**
- * ctl_usage() - report a usage error
- * @fmt: as printf, without a newline
- *
- * Return: CTL_USAGE.
- */
-int ctl_usage(const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	warn_va(fmt, ap);
-	va_end(ap);
-	return CTL_USAGE;
-}
 
 /* Explain both causes of ENOSPC, but only once, however many commands are refused. */
 static void room_tell(void)
