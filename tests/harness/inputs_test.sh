@@ -52,6 +52,7 @@ cases tests/released/distinct.py -
 cases tests/released/interface.sh -
 docs tests/etcd/machines.py etcd-nodes
 docs tests/etcd/operations.py etcd
+docs tests/module/suites/containers.sh containers
 docs tests/module/suites/languages.sh languages
 docs tests/module/suites/nginx-guest.sh nginx
 docs tests/module/suites/readme.sh readme
@@ -61,6 +62,7 @@ docs tests/mutants/paper.sh mutants
 docs tests/ports/run.sh ports
 docs tests/released/distinct.py old-tests
 docs tests/runbooks/operator.sh runbooks
+docs tests/server/run.sh server
 docs tests/tools/commands.sh tools
 docs tests/tools/documents.sh tools
 docs tests/tools/licences.sh tools
