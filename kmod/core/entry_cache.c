@@ -21,17 +21,11 @@
 #include "raft_env.h"
 #include "internal.h"
 
-/* Does this node evict entries before it has applied them? */
-bool raft_entry_cache_defers(const struct raft *r)
-{
-	return raft_snapshot_lost(r) || r->applied < r->log.evicted;
-}
-
 /* Return the last entry that raft_evict() accepts. */
 u64 raft_evictable(const struct raft *r)
 {
 	/* While the log is being loaded, the commit index may still be below the applied index. */
-	return min(raft_entry_cache_defers(r) ? max(r->commit, r->applied) : r->applied,
+	return min(raft_evicts_unapplied(r) ? max(r->commit, r->applied) : r->applied,
 		   r->durable);
 }
 
@@ -66,7 +60,7 @@ int raft_evict(struct raft *r, u64 index)
 		return -EINVAL;
 	if (index <= r->log.evicted)
 		return 0;
-	if (raft_entry_cache_defers(r))
+	if (raft_evicts_unapplied(r))
 		keep_configuration(r, to);
 	else
 		raft_image_advance(r, to);

@@ -24,7 +24,6 @@ struct raft_fetch_state {
 };
 
 /* entry_cache.c */
-bool raft_entry_cache_defers(const struct raft *r);
 struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index);
 bool raft_entry_cache_can_fetch(const struct raft *r);
 void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last);

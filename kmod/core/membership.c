@@ -162,7 +162,7 @@ bool raft_may_campaign(const struct raft *r)
 	if (raft_data_loss_recovering(r))
 		return false;
 	/* A leader needs the applied state, and its unapplied entries in memory. */
-	if (raft_entry_cache_defers(r))
+	if (raft_evicts_unapplied(r))
 		return false;
 	if (r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS)
 		return false;

@@ -40,6 +40,7 @@ bool raft_snapshot_allowed(const struct raft *r);
 
 /* snapshot_lost.c */
 bool raft_snapshot_lost(const struct raft *r);
+bool raft_evicts_unapplied(const struct raft *r);
 u64 raft_snapshot_wants(const struct raft *r);
 u64 raft_snapshot_needed(const struct raft *r);
 void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s);

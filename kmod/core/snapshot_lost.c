@@ -29,6 +29,12 @@ bool raft_snapshot_lost(const struct raft *r)
 	return r->log.base > r->snap.latest.index;
 }
 
+/* Does this node evict entries before it has applied them? */
+bool raft_evicts_unapplied(const struct raft *r)
+{
+	return raft_snapshot_lost(r) || r->applied < r->log.evicted;
+}
+
 /* If the snapshot is damaged or lost, return the index that a replacement must cover, else 0. */
 u64 raft_snapshot_wants(const struct raft *r)
 {
