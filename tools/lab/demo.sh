@@ -85,8 +85,8 @@ roles() {
 typed() {
 	local input=${3:-}
 	note "${dim}node$1#$plain $2"
-	local command="$2 <<<${input@Q}"
-	learn "$1" "on_machine $1 ${command@Q}"
+	local line="$2 <<<${input@Q}"
+	learn "$1" "on_machine $1 ${line@Q}"
 }
 
 form_group() {
