@@ -21,6 +21,8 @@
 # (a root directory that has lib/modules/$KVER).
 set -eu
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tools/lab/archive.sh
+. "$LAB/archive.sh"
 
 # --- Built from source: User-mode Linux, and one for QEMU ---------------------
 
@@ -166,43 +168,6 @@ collect() {
 
 # --- Debian's kernels ------------------------------------------------------
 
-none() { say "$*"; exit 4; }
-
-# mirror SUITE: print the URI of this machine's main or security mirror, whichever SUITE needs.
-mirror() {
-	local own
-	own=$(debian_suite)
-	[[ $1 != *-security ]] || own+=-security
-	# shellcheck disable=SC2016
-	apt-get indextargets --format '$(CODENAME) $(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' |
-		sed -n "s/^$own //p" | sort -u | grep -m 1 . || none "apt's sources have no $own"
-}
-
-# lists SUITES ARCHITECTURE: switch apt to private package lists, leaving the system's untouched.
-LISTS=()
-lists() {
-	local dir=$CACHE/apt/${1// /+}-$2 uri suite
-	lab_lock lists
-	mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial"
-	for suite in $1; do
-		uri=$(mirror "$suite")
-		echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $suite main"
-	done >"$dir/sources.list"
-	LISTS=(-o "Dir::Etc::SourceList=$dir/sources.list" -o Dir::Etc::SourceParts=/dev/null
-		-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache=$dir/cache"
-		-o "APT::Architectures::=$2" -o APT::Architectures::=amd64 -o APT::Sandbox::User=root)
-	# Refresh the lists after a week, but fall back to stale ones if that fails.
-	[ -n "$(find "$dir/lists" -name '*_Packages*' -mtime -7)" ] || update ||
-		[ -n "$(find "$dir/lists" -name '*_Packages*')" ] || none "cannot fetch the list of $1"
-	lab_unlock
-}
-
-update() {
-	if [ ${#LISTS[@]} = 0 ]; then "$LAB/deps.sh" -u; else
-		apt-get -q "${LISTS[@]}" -o APT::Update::Error-Mode=any update >&2 </dev/null
-	fi
-}
-
 # abi 6.1 -> 6.1.0-56-amd64: print the newest version for which apt's current lists have both an
 # image and headers. Without lists, print the newest version in the cache.
 abi() {
@@ -226,21 +191,6 @@ available() {
 	comm -12 <(apt-cache "${LISTS[@]}" pkgnames linux-image- | sed 's/^linux-image-//' | sort) \
 		<(apt-cache "${LISTS[@]}" pkgnames linux-headers- | sed 's/^linux-headers-//' | sort) |
 		grep -xE "$1" | sort -V
-}
-
-# unpack DIR PACKAGE...: extract packages into DIR without installing them. Even headers are not
-# installed, because those of 6.12 depend on the kernel image.
-unpack() {
-	local dir=$1
-	shift
-	mkdir -p "$dir"
-	say "fetching $*"
-	(
-		cd "$dir"
-		get() { apt-get -q -o APT::Sandbox::User=root "${LISTS[@]}" download "$@" >&2 </dev/null; }
-		get "$@" || { update; get "$@"; } || none "cannot fetch $*"
-		for deb in *.deb; do dpkg-deb -x "$deb" . && rm "$deb"; done
-	)
 }
 
 # fetched KIND KVER: print the directory in the cache, after downloading it if it is missing.
