@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0
 """network.py SIMULATOR [NETWORK...] - checks the throughput goals in simulated time.  TAP.
 
-Without a NETWORK, all rows of "raft-sim links" are checked, and a large snapshot under load.  With
-raft-sim-VERSION the followers are of that version, also in the scenarios about congestion.
+Without a NETWORK, all rows of "raft-sim links" are checked, and a large snapshot under load, and
+bursts after a pause.  With raft-sim-VERSION the followers are of that version, also in the
+scenarios about congestion.
 """
 
 import pathlib
@@ -31,6 +32,18 @@ UNCONTROLLED = {
 }
 SHARE_OF_TCP = {"4KiB": ("TCPx2", 0.4), "1MiB": ("TCPx2", 0.15),
                 "catch-up": ("TCP", 0.4), "snapshot": ("TCP", 0.4)}
+SMALL, PARTS = "size=4096 count=200", "size=128KiB count=8"
+# One-way delay, nodes behind the queue, the queue, whether it appears only during the last pause,
+# the earlier commands, the burst, and the milliseconds that the burst takes in version 0.5.
+BURSTS = [
+    ("100us", (2, 3), "rate=400mbit queue=32K", False, "size=1000KiB", SMALL, 28.9),
+    ("100us", (2, 3), "rate=400mbit queue=32K", False, "size=1000KiB", "size=1000KiB", 22.9),
+    ("100us", (2, 3), "rate=250mbit queue=64K", False, "size=256KiB", "size=256KiB", 9.9),
+    ("500us", (1,), "rate=500mbit queue=128K", False, "size=70KiB", PARTS, 34.9),
+    ("500us", (2, 3), "rate=400mbit queue=32K", True, "size=1000KiB", SMALL, 34.1),
+    ("100us", (2, 3), "rate=250mbit queue=64K", True, "size=1000KiB", "size=1000KiB", 42),
+    ("100us", (2, 3), "rate=100mbit queue=32K", True, "size=1000KiB", "size=1000KiB", 97.5),
+]
 
 
 def missed_goals(network, row):
@@ -74,6 +87,18 @@ def large_snapshot():
     return "\n".join([*lines, f"expect commit 3 {last}", "expect sent 1 <= 720M", ""])
 
 
+def burst_after_pause(delay, nodes, queue, is_new, earlier, burst, ms):
+    """The burst may take at most 1 % longer than `ms`."""
+    bottleneck = [f"net line={node} {queue}" for node in nodes]
+    history = [f"propose 1 w {earlier} as W{i}\nawait W{i} committed within 1s\nrun 500ms"
+               for i in range(3)]
+    return "\n".join(["nodes 3", "option election_timeout 1s", "option heartbeat 100ms",
+                      f"net datagrams delay={delay}", "start all", "elect 1", "run 1s",
+                      *(history + bottleneck if is_new else bottleneck + history),
+                      f"propose 1 b {burst} as B",
+                      f"await B committed within {round(ms * 1010)}us", ""])
+
+
 def check_scenario(sim, text):
     with tempfile.NamedTemporaryFile("w", suffix=".scn") as file:
         file.write(text)
@@ -85,6 +110,8 @@ def check_scenario(sim, text):
 def check_scenarios(sim):
     if sim.endswith("raft-sim"):
         yield "a snapshot of 500 MB under load", check_scenario(sim, large_snapshot())
+        for case in BURSTS:
+            yield f"a burst after a pause: {case}", check_scenario(sim, burst_after_pause(*case))
         return
     texts = {"a snapshot of 500 MB under load": large_snapshot()}
     # A released follower forwards its proposals without congestion control.
