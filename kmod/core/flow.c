@@ -134,6 +134,8 @@ void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again)
 		/* Data that was given up may still fill the queues. */
 		if (bytes > RAFT_DATAGRAM_MAX && !again)
 			rebase_if_idle(r, p);
+		if (is_long)
+			raft_window_resume(w, r->now);
 	}
 	/* A long message that waits for its turn is timed by the polls that end its bursts. */
 	if (!flow->timed_bytes && (!is_long || raft_window_streams(w, bytes))) {

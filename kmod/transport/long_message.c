@@ -98,6 +98,7 @@ void raft_frag_long_asked(struct raft_frag_peer *p, struct raft_window *w,
 		raft_window_delivered(w, round_sent_at(fl, f->round), now);
 	}
 	judge_flight(fl, w, fl->answered - 1, now);
+	raft_window_save(w, now);
 }
 
 /*

@@ -73,6 +73,7 @@ void raft_window_forget_path(struct raft_window *w)
 	memset(&w->ack, 0, sizeof(w->ack));
 	w->size = min_t(u32, w->size, max(w->limits.initial, RAFT_WINDOW_MIN));
 	w->threshold = U32_MAX;
+	w->saved = 0;
 	w->away = true;
 }
 
@@ -87,6 +88,31 @@ static u64 round_trip(const struct raft_window *w)
 static bool shows_queue(const struct raft_window *w, u64 sample)
 {
 	return sample > w->base + max_t(u64, w->base / 4, QUEUE_NOISE);
+}
+
+/*
+ * Fragments of a long message have been acknowledged. Remember a little more than the path has
+ * carried. A queue shows that the link is the limit, and then a larger window gains nothing.
+ */
+void raft_window_save(struct raft_window *w, u64 now)
+{
+	u32 size = min(max(w->size, w->threshold), w->peak + w->peak / 4);
+
+	w->saved = shows_queue(w, w->path.latest) ? 0 : size;
+	w->saved_at = now;
+}
+
+/*
+ * A long message starts while nothing is in flight. Undo the decay since the last one, or each
+ * would repeat slow start. For short messages, an overflow would cost several rewinds.
+ */
+void raft_window_resume(struct raft_window *w, u64 now)
+{
+	w->peak = 0;
+	if (w->saved <= w->size || now >= w->saved_at + PATH_LIFE || raft_window_is_paced(w))
+		return;
+	resize(w, w->saved, now);
+	w->used_at = now;
 }
 
 bool raft_window_is_paced(const struct raft_window *w)
@@ -144,6 +170,7 @@ void raft_window_sent(struct raft_window *w, u32 bytes, u64 in_flight, u64 now)
 		w->filled = true;
 	if (in_flight >= w->size / 8)
 		w->used_at = now;
+	w->peak = max(w->peak, (u32)min_t(u64, in_flight, w->size));
 	if (!w->size || !raft_window_is_paced(w))
 		return;
 	rtt = round_trip(w);
@@ -169,6 +196,7 @@ static void reduce(struct raft_window *w, u64 sent_at, u64 now)
 	w->threshold = w->size;
 	w->reduced_at = now + 1;
 	w->calm_rounds = 0;
+	w->saved = 0;
 }
 
 /* The sender has no data in any queue, so a round trip that begins now is that of the path. */

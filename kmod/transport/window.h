@@ -36,6 +36,10 @@ struct raft_window {
 	u64 used_at;		/* When a substantial part of the window was last in use. */
 	u64 send_at;		/* Pacing: the earliest time of the next burst. */
 
+	u32 peak;		/* Most bytes in flight since raft_window_resume(). */
+	u32 saved;		/* Size with which the next long message may start, or 0. */
+	u64 saved_at;		/* When @saved was set. */
+
 	struct raft_rtt path;	/* Round trip of heartbeats and polls, which wait for no disk. */
 	u64 path_sent_at;	/* When the request for the latest sample of @path was sent. */
 	struct raft_rtt ack;	/* Time until data is acknowledged, including the peer's disk. */
@@ -64,6 +68,8 @@ struct raft_window {
 };
 
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now);
+void raft_window_save(struct raft_window *w, u64 now);
+void raft_window_resume(struct raft_window *w, u64 now);
 void raft_window_forget_path(struct raft_window *w);
 bool raft_window_is_paced(const struct raft_window *w);
 bool raft_window_is_noisy(const struct raft_window *w);
