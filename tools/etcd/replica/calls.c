@@ -20,6 +20,8 @@
 /* A read barrier that takes this long shows that this node receives entries late. */
 #define LAG_MS		500
 #define PART_BYTES	(128 << 10)
+/* One entry commits sooner than several parts. This size fits a value of 256 KiB with its key. */
+#define UNSPLIT_MAX	(257 << 10)
 /* etcd's limit on a request, and room for the other fields of a command. */
 #define COMMAND_MAX	(LIMIT_REQUEST + 32)
 
@@ -402,7 +404,7 @@ static void call_propose(struct call *c)
 		return;
 	}
 	call_move(c, &sent);
-	if (b.end > 2 * PART_BYTES && format_is_upgraded())
+	if (b.end > UNSPLIT_MAX && format_is_upgraded())
 		parts_propose(c, buffer_bytes(&b));
 	else
 		entry_propose(c, &b);
