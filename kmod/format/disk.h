@@ -385,6 +385,8 @@ struct raft_disk_bad {
  * @size: size of the file in bytes
  * @group_id: group the log must belong to, 0 for any
  * @node_id: node the log must belong to, 0 for any
+ * @skip_free: do not search the free space for later records.  Only for a log that was just
+ *	formatted, or if a full scan follows.  A clean stop is no reason: a disk can roll back
  * @blank: out: the file has no log and is zero up to RAFT_DISK_SIZE_MIN, so it may be formatted
  * @super: out: the superblock
  * @state: out: the hard state as stored.  raft_disk_boot() derives the one to start with
@@ -419,6 +421,7 @@ struct raft_disk_scan {
 	u64 size;
 	u64 group_id;
 	u32 node_id;
+	bool skip_free;
 
 	bool blank;
 	struct raft_disk_super super;

@@ -361,7 +361,7 @@ static int recover_end(struct raft_disk_scan *s,
 		  rec->lap >= s->tail.lap &&
 		  (bad->reason == RAFT_DISK_DATA ||
 		   bad->reason == RAFT_DISK_HEADER);
-	err = pass_behind(s);
+	err = s->skip_free ? 0 : pass_behind(s);
 	if (!err && !s->torn)
 		memset(&s->bad, 0, sizeof(s->bad));
 	return err;

@@ -347,6 +347,8 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	err = scan_log(r);
 	if (err == -EMEDIUMTYPE && s->blank && params->create) {
 		boot->fresh = true;
+		/* No record can have the new log id. */
+		s->skip_free = true;
 		err = format(wal, params);
 		if (!err)
 			err = scan_log(r);

@@ -55,6 +55,8 @@ static int scan(struct pass *p, int fd)
 
 	p->copy->scan.entry = copy_entry;
 	p->copy->scan.ctx = p;
+	/* The pass that copies also searches the free space, before the old log is replaced. */
+	p->copy->scan.skip_free = !p->to;
 	progress_start(p->to ? "copying the log" : "checking the log", PROGRESS_BYTES);
 	err = offline_log_scan(fd, &p->copy->scan, progress_update);
 	progress_finish();

@@ -234,6 +234,8 @@ static int verify(struct log_writer *w)
 	struct raft_disk_scan scan = { .group_id = w->sb.group_id, .node_id = w->sb.node_id };
 	int err;
 
+	/* The node searches the free space when it starts. */
+	scan.skip_free = true;
 	progress_start("verifying the new log", PROGRESS_BYTES);
 	err = offline_log_scan(w->file.fd, &scan, progress_update);
 	if (err)

@@ -100,6 +100,8 @@ static int content_check(struct log_check *c)
 	c->scan = (struct raft_disk_scan) {
 		.entry = scan_entry, .ctx = c,
 		.group_id = c->conf->group_id, .node_id = c->conf->node,
+		/* The free space can only reveal damage, which is ignored while the node runs. */
+		.skip_free = c->running,
 	};
 	err = offline_log_scan(c->file.fd, &c->scan, progress_update);
 	c->has_members |= c->scan.state.base.index != 0;
