@@ -519,4 +519,7 @@ void rko_snapshot_load_results(struct raftko *r);
 FILE *rko_snapshot_file(const struct raftko *r);
 void rko_snapshot_turn(struct raftko *r);
 
+/* writeback.c */
+FILE *rko_writeback_stream(int fd);
+
 #endif /* RAFTKO_INTERNAL_H */

@@ -40,7 +40,7 @@ FILE *rko_snapshot_file(const struct raftko *r)
 	if (fd < 0)
 		return NULL;
 	unlink(path);
-	file = fdopen(fd, "w+");
+	file = rko_writeback_stream(fd);
 	if (!file)
 		close(fd);
 	return file;

@@ -14,6 +14,7 @@ from typing import Any, NoReturn
 from ._fork import watch_forks
 from ._native import libc
 
+WRITE_MAX = 4 << 20
 RIGHT_WAY = "to write in the background, save() must return a plain function that does all the work"
 TOO_LATE = f"a write came after the end of save(), so that snapshot is incomplete: {RIGHT_WAY}"
 
@@ -100,7 +101,11 @@ class Writer(Stream):
     def write(self, data: Any) -> int:
         descriptor, self.has_written = self._descriptor(), True
         try:
-            return os.write(descriptor, data)
+            count = os.write(descriptor, memoryview(data).cast("B")[:WRITE_MAX])
+            # This lets the library write a large snapshot back in steps (writeback.c).
+            if not self.error and not self._on_late:
+                libc.ftello(self._stream)
+            return count
         except BaseException as error:
             # Also for KeyboardInterrupt, which the finalizer of a buffer would swallow.
             self.error = getattr(error, "errno", None) or errno.EIO

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * writeback.c - a stream that sends a large temporary file to the disk in steps.
+ *
+ * Once a file has enough dirty pages, the kernel writes them back in one long run. Without
+ * writeback throttling, that run stalls a log on the same disk, and deposes its leader. So the
+ * stream keeps its dirty pages below the kernel's threshold. A smaller file is deleted before it
+ * ever reaches the disk.
+ */
+#include "internal.h"
+
+#include <fcntl.h>
+#include <sys/sysinfo.h>
+
+#ifdef __GLIBC__
+
+#define STEP	(4 << 20)
+
+struct writeback {
+	int fd;
+	off64_t checked;	/* the file offset at the last check */
+	off64_t clean;		/* the file is written back up to this offset */
+};
+
+/* The kernel's threshold for background writeback, in bytes. A sandbox may hide /proc/vmstat. */
+static off64_t dirty_threshold(void)
+{
+	static const char name[] = "nr_dirty_background_threshold ";
+	int fd = open("/proc/vmstat", O_RDONLY | O_CLOEXEC);
+	struct sysinfo system = {};
+	char text[4096] = "", *line = NULL;
+
+	if (fd >= 0) {
+		if (read(fd, text, sizeof(text) - 1) > 0)
+			line = strstr(text, name);
+		close(fd);
+	}
+	if (line)
+		return atoll(line + strlen(name)) * sysconf(_SC_PAGESIZE);
+	sysinfo(&system);
+	return (off64_t)system.totalram * system.mem_unit / 16;
+}
+
+/* Errors are ignored, as are those of the kernel's own writeback: the file need not be durable. */
+static void write_back(struct writeback *w, off64_t offset)
+{
+	off64_t end;
+
+	if (offset < w->checked + STEP)
+		return;
+	w->checked = offset;
+	end = offset - dirty_threshold() / 4 * 3;
+	for (; w->clean + STEP <= end; w->clean += STEP)
+		sync_file_range(w->fd, w->clean, STEP,
+				SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+}
+
+/* The Python module writes to the descriptor, and then calls ftello() to get here. */
+static int stream_seek(void *cookie, off64_t *offset, int whence)
+{
+	struct writeback *w = cookie;
+
+	*offset = lseek64(w->fd, *offset, whence);
+	write_back(w, *offset);
+	return *offset < 0 ? -1 : 0;
+}
+
+static ssize_t stream_write(void *cookie, const char *data, size_t len)
+{
+	struct writeback *w = cookie;
+	size_t done = 0;
+	ssize_t n;
+
+	while (done < len && (n = write(w->fd, data + done, MIN(len - done, STEP))) > 0) {
+		done += n;
+		write_back(w, lseek64(w->fd, 0, SEEK_CUR));
+	}
+	return done;
+}
+
+static ssize_t stream_read(void *cookie, char *data, size_t len)
+{
+	struct writeback *w = cookie;
+
+	return read(w->fd, data, len);
+}
+
+static int stream_close(void *cookie)
+{
+	struct writeback *w = cookie;
+	int fd = w->fd;
+
+	free(w);
+	return close(fd);
+}
+
+/* Like fdopen(@fd, "w+"). */
+FILE *rko_writeback_stream(int fd)
+{
+	const cookie_io_functions_t io = { stream_read, stream_write, stream_seek, stream_close };
+	struct writeback *w = calloc(1, sizeof(*w));
+	FILE *file = w ? fopencookie(w, "w+", io) : NULL;
+
+	if (!file) {
+		free(w);
+		return NULL;
+	}
+	w->fd = fd;
+	/* A state machine may call fileno(). This field is part of glibc's ABI. */
+	file->_fileno = fd;
+	return file;
+}
+
+#else
+
+/* In other C libraries, a custom stream cannot support fileno(). */
+FILE *rko_writeback_stream(int fd)
+{
+	return fdopen(fd, "w+");
+}
+
+#endif
