@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * etcd_client.c - a load generator for etcd: puts, and linearizable reads of one key, which are
- * etcd's equivalent of a read barrier.
+ * etcd_client.c - a load generator for etcd.
  *
- *   bench-etcd propose|read [OPTION...] ADDRESS:PORT     options of raft-bench
+ *   bench-etcd MODE [OPTION...] ADDRESS:PORT     options of raft-bench
+ *
+ *   propose        puts; afterwards, the store's revision and a value must confirm them
+ *   watch          puts of one client, each timed until its watch event arrives
+ *   read           linearizable reads of one key, which are etcd's equivalent of a read barrier
+ *   keep-alive     renewals of a lease
+ *   time-to-live   queries of a lease's remaining time
  *
  * All clients share one thread and one gRPC connection, to keep the client's overhead out of the
  * measurement. Each client reuses its own key, so the number of keys stays constant.
  */
 #include "bench.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "grpc.h"
-
-#define PUT		"/etcdserverpb.KV/Put"
-#define RANGE		"/etcdserverpb.KV/Range"
-#define HEAD_MAX	64u	/* bytes of a request before its value */
+#include "etcd_calls.h"
 
 /**
  * struct client - a client, with at most one request in flight
@@ -32,51 +34,26 @@ struct client {
 	uint64_t begin_ns;
 };
 
+struct mode {
+	const char *name;
+	const char *path;
+	int (*load)(void);
+	enum { READS, PUTS, LEASES } kind;
+};
+
 static struct bench_args args = { .threads = 1, .size = 64, .seconds = 5 };
 static struct bench_result result;
 static struct bench_pace pace;
 static struct client clients[BENCH_CLIENTS_MAX];
 static unsigned int active;	/* clients that have not finished */
 static struct grpc grpc;
-
-static size_t varint(uint8_t *p, uint32_t v)
-{
-	size_t n = 0;
-
-	for (; v >= 0x80; v >>= 7)
-		p[n++] = v | 0x80;
-	p[n++] = v;
-	return n;
-}
-
-/* PutRequest { bytes key = 1; bytes value = 2; }, RangeRequest { bytes key = 1; } */
-static int client_init(struct client *c, unsigned int number)
-{
-	uint8_t *body = calloc(1, HEAD_MAX + args.size), *p;
-	char key[16];
-	int len = snprintf(key, sizeof(key), "c%u", number);
-
-	if (!body)
-		return -1;
-	p = body + GRPC_HEAD;
-	*p++ = 1 << 3 | 2;
-	p += varint(p, len);
-	p = (uint8_t *)memcpy(p, key, len) + len;
-	if (!args.read) {
-		*p++ = 2 << 3 | 2;
-		p += varint(p, args.size);
-		memset(p, '.', args.size);
-		p += args.size;
-	}
-	c->call.body = body;
-	c->call.len = p - body;
-	return 0;
-}
+static uint64_t answered;	/* including the warm-up */
+static const struct mode *mode;
 
 static void client_request(struct client *c)
 {
 	c->due_ns = 0;
-	if (grpc_start(&grpc, args.read ? RANGE : PUT, &c->call)) {
+	if (grpc_start(&grpc, mode->path, &c->call)) {
 		bench_fail("out of memory");
 		exit(1);
 	}
@@ -106,6 +83,7 @@ static void client_done(struct grpc_call *call)
 		active--;
 		return;
 	}
+	answered++;
 	bench_pace_done(&pace, &result.hist, c->begin_ns);
 	client_next(c);
 }
@@ -126,10 +104,13 @@ static int64_t due(void)
 		else if (clients[i].due_ns < next)
 			next = clients[i].due_ns;
 	}
-	return next == UINT64_MAX ? -1 : (int64_t)(next - now);
+	if (next == UINT64_MAX)
+		return -1;
+	/* ppoll() may oversleep by a thousandth, which would count as latency. */
+	return next - now - (next - now) / 512;
 }
 
-static int load(void)
+static int load_calls(void)
 {
 	unsigned int i;
 	int ret = 0;
@@ -144,6 +125,78 @@ static int load(void)
 	return ret;
 }
 
+static int load_watched(void)
+{
+	static struct etcd_query watch;
+	struct grpc_call *put = &clients[0].call;
+	int ret = etcd_watch(&grpc, &watch) ? 0 : -EPROTO;
+	uint64_t began;
+
+	put->done = NULL;
+	bench_pace_start(&pace, &args);
+	while (!ret && (began = bench_pace_wait(&pace))) {
+		client_request(&clients[0]);
+		while (!ret && !etcd_take_event(&watch)) {
+			if (!watch.call.is_open || (!put->is_open && put->status))
+				return -EPROTO;
+			ret = grpc_run(&grpc, -1);
+		}
+		bench_pace_done(&pace, &result.hist, began);
+		while (!ret && put->is_open)
+			ret = grpc_run(&grpc, -1);
+		answered++;
+	}
+	bench_pace_end(&pace, &result);
+	return ret;
+}
+
+static int load_and_verify(void)
+{
+	uint64_t before, after, size;
+	int ret;
+
+	result.unknown += !etcd_stored(&grpc, &before, &size);
+	ret = mode->load();
+	if (ret || result.unknown)
+		return ret;
+	if (!etcd_stored(&grpc, &after, &size)) {
+		result.unknown++;
+	} else if (after - before < answered || size != args.size) {
+		bench_fail("etcd has stored %" PRIu64 " of %" PRIu64 " puts, with %" PRIu64 " bytes",
+			   after - before, answered, size);
+		result.failed++;
+	}
+	return 0;
+}
+
+static bool client_init(struct client *c, unsigned int number)
+{
+	c->call.done = client_done;
+	if (mode->kind != LEASES) {
+		etcd_key_request(&c->call, number, mode->kind == PUTS ? args.size : 0);
+		return true;
+	}
+	etcd_lease_request(&c->call, number);
+	return etcd_lease_grant(&grpc, number);
+}
+
+static const struct mode *mode_find(const char *name)
+{
+	static const struct mode modes[] = {
+		{ "propose", ETCD_PUT, load_calls, PUTS },
+		{ "watch", ETCD_PUT, load_watched, PUTS },
+		{ "read", ETCD_RANGE, load_calls, READS },
+		{ "keep-alive", ETCD_KEEP_ALIVE, load_calls, LEASES },
+		{ "time-to-live", ETCD_TIME_TO_LIVE, load_calls, LEASES },
+		{ }
+	};
+
+	for (const struct mode *m = modes; m->name; m++)
+		if (!strcmp(m->name, name))
+			return m;
+	return NULL;
+}
+
 /**
  * main() - run a load
  * @argc: number of arguments
@@ -156,22 +209,22 @@ int main(int argc, char **argv)
 	unsigned int i;
 	int ret;
 
-	if (bench_options_read(argc, argv, &args) || !args.target || args.batch > 1 ||
-	    (strcmp(args.mode, "propose") && !args.read)) {
-		bench_fail("usage: bench-etcd propose|read [OPTION...] ADDRESS:PORT");
+	if (!bench_options_read(argc, argv, &args))
+		mode = mode_find(args.mode);
+	if (!mode || !args.target || args.batch > 1) {
+		bench_fail("usage: bench-etcd MODE [OPTION...] ADDRESS:PORT; see etcd_client.c");
 		return 2;
 	}
-	for (i = 0; i < args.threads; i++)
-		if (client_init(&clients[i], i))
-			return bench_fail("out of memory");
-	grpc.done = client_done;
 	ret = grpc_connect(&grpc, args.target);
 	if (ret)
 		return bench_fail("%s: %s", args.target, strerror(-ret));
-	ret = load();
+	for (i = 0; i < args.threads; i++)
+		if (!client_init(&clients[i], i))
+			return bench_fail("%s grants no lease", args.target);
+	ret = mode->kind == PUTS ? load_and_verify() : mode->load();
 	grpc_close(&grpc);
 	if (ret)
 		return bench_fail("%s: %s", args.target, strerror(-ret));
 	bench_report(&args, &result);
-	return result.unknown ? 3 : 0;
+	return result.unknown ? 3 : !!result.failed;
 }

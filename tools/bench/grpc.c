@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * grpc.c - unary gRPC calls over one HTTP/2 connection; libnghttp2 does the work.
+ * grpc.c - gRPC calls over one HTTP/2 connection; libnghttp2 does the work.
  */
 #include "grpc.h"
 
@@ -54,18 +54,32 @@ static int header(nghttp2_session *session, const nghttp2_frame *frame,
 	return 0;
 }
 
+static int data_received(nghttp2_session *session, uint8_t flags, int32_t stream,
+			 const uint8_t *data, size_t len, void *user)
+{
+	struct grpc_call *call = nghttp2_session_get_stream_user_data(session, stream);
+
+	(void)flags;
+	(void)user;
+	if (call && call->response && fwrite(data, 1, len, call->response) != len)
+		return NGHTTP2_ERR_CALLBACK_FAILURE;
+	return 0;
+}
+
 static int stream_close(nghttp2_session *session, int32_t stream,
 			uint32_t error, void *user)
 {
 	struct grpc_call *call;
-	struct grpc *g = user;
 
+	(void)user;
 	call = nghttp2_session_get_stream_user_data(session, stream);
 	if (!call)
 		return 0;
 	if (error)
 		call->status = -1;
-	g->done(call);
+	call->is_open = false;
+	if (call->done)
+		call->done(call);
 	return 0;
 }
 
@@ -80,6 +94,7 @@ static int session_start(struct grpc *g)
 	if (nghttp2_session_callbacks_new(&cb))
 		return -ENOMEM;
 	nghttp2_session_callbacks_set_on_header_callback(cb, header);
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cb, data_received);
 	nghttp2_session_callbacks_set_on_stream_close_callback(cb, stream_close);
 	ret = nghttp2_session_client_new(&g->session, cb, g);
 	nghttp2_session_callbacks_del(cb);
@@ -90,7 +105,7 @@ static int session_start(struct grpc *g)
 
 /**
  * grpc_connect() - open a connection
- * @g: the connection; the caller sets only @g->done
+ * @g: the connection (out)
  * @address: IPv4 address:port; must outlive the connection
  *
  * Return: 0, -EINVAL for a bad address, -ENOMEM, or a socket error.
@@ -154,6 +169,7 @@ int grpc_start(struct grpc *g, const char *path, struct grpc_call *call)
 	call->body[0] = 0;	/* not compressed */
 	memcpy(call->body + 1, &len, sizeof(len));
 	call->sent = 0;
+	call->is_open = true;
 	call->status = -1;
 	if (nghttp2_submit_request(g->session, NULL, headers,
 				   sizeof(headers) / sizeof(headers[0]), &body,
@@ -177,7 +193,7 @@ static int out(struct grpc *g)
 }
 
 /**
- * grpc_run() - send requests, poll once, and call g->done for each completed call
+ * grpc_run() - send requests, poll once, and run the callback of each completed call
  * @g: the connection
  * @wait_ns: timeout; negative for none
  *

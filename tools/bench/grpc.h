@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * grpc.h - a minimal client for etcd: concurrent unary gRPC calls over one HTTP/2 connection, in
- * one thread. Only the status of a response is read.
+ * grpc.h - a minimal client for etcd: concurrent gRPC calls with one request each, over one HTTP/2
+ * connection, in one thread.
  */
 #ifndef _RAFT_BENCH_GRPC_H
 #define _RAFT_BENCH_GRPC_H
@@ -18,12 +18,18 @@
  * @len: length of header and message
  * @sent: bytes sent so far
  * @status: grpc-status, or -1 if none was received
+ * @is_open: the call has not ended
+ * @done: optional completion callback; may restart the call
+ * @response: gets the messages of the response, with their headers; NULL discards them
  */
 struct grpc_call {
 	uint8_t *body;
 	size_t len;
 	size_t sent;
 	int status;
+	bool is_open;
+	void (*done)(struct grpc_call *call);
+	FILE *response;
 };
 
 #define GRPC_HEAD	5u
@@ -35,7 +41,6 @@ struct grpc_call {
  * @buffer: of @out
  * @address: the server's address
  * @session: HTTP/2
- * @done: completion callback; may restart the call
  */
 struct grpc {
 	int fd;
@@ -43,7 +48,6 @@ struct grpc {
 	char buffer[32768];
 	const char *address;
 	nghttp2_session *session;
-	void (*done)(struct grpc_call *call);
 };
 
 int grpc_connect(struct grpc *g, const char *address);

@@ -8,8 +8,8 @@
  *
  * Each line on stdin is a request, answered by a line on stdout: "leader" prints
  * the id of the leader or 0, "term" the term; "low-latency" turns off snapshots, and
- * Nagle's algorithm on the open connections; "propose" and "read" with the options of raft-bench
- * run a load at the leader, and print its result.
+ * Nagle's algorithm on the open connections; "heartbeat MS" changes that interval; "propose" and
+ * "read" with the options of raft-bench run a load at the leader, and print its result.
  *
  * The clients run in this process, which favours libraft: they need no system call or context
  * switch. A read is a raft_barrier(), which appends a log entry; libraft has nothing cheaper.
@@ -19,6 +19,7 @@
  */
 #include "bench.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <raft.h>
 #include <raft/uv.h>
@@ -30,6 +31,13 @@
 #define LINE_MAX_BYTES	256u
 #define ARGS_MAX	24
 #define SNAPSHOT_EVERY	16384	/* entries; the default of 1024 makes libraft stall */
+
+/* Version 0.22 stores only the first buffer of a raft_apply(). Version 0.15 lacks this macro. */
+#ifdef RAFT_VERSION_NUMBER
+#define ONE_ENTRY_PER_APPLY	true
+#else
+#define ONE_ENTRY_PER_APPLY	false
+#endif
 
 struct client {
 	struct raft_apply apply;
@@ -46,6 +54,7 @@ struct load {
 	struct bench_args args;
 	struct bench_pace pace;
 	struct bench_result result;
+	uint64_t must_apply;	/* the value of @node->applied that the answers promise */
 	unsigned int active;	/* clients that have not finished */
 	struct client *gathered;	/* clients that wait for the next raft_apply() */
 	bool gathering;		/* a raft_apply() is in flight, or more clients are about to come */
@@ -59,7 +68,7 @@ struct node {
 	struct raft_io io;
 	struct raft_fsm fsm;
 	struct raft raft;
-	uint64_t applied;
+	uint64_t applied;	/* bytes */
 	size_t len;		/* of @line */
 	char line[LINE_MAX_BYTES];
 	struct load *load;	/* the running load, or NULL */
@@ -68,15 +77,14 @@ struct node {
 static void client_next(struct client *c);
 static void gathered_propose(struct load *load);
 
-/* The state machine only counts commands. */
+/* The state machine only counts the bytes of the commands. */
 
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf,
 		     void **result)
 {
 	struct node *node = fsm->data;
 
-	(void)buf;
-	node->applied++;
+	node->applied += buf->len;
 	*result = NULL;
 	return 0;
 }
@@ -130,6 +138,11 @@ static void load_end(struct load *load)
 	unsigned int i;
 
 	bench_pace_end(&load->pace, &load->result);
+	if (load->node->applied < load->must_apply) {
+		bench_fail("libraft has acknowledged %" PRIu64 " bytes more than it has applied",
+			   load->must_apply - load->node->applied);
+		load->result.failed++;
+	}
 	bench_report(&load->args, &load->result);
 	if (load->args.rate || load->args.pause_ns) {
 		load->active = load->args.threads;
@@ -156,6 +169,8 @@ static void client_done(struct client *c, int status)
 		load_put(c->load);
 		return;
 	}
+	if (!c->load->args.read)
+		c->load->must_apply += (uint64_t)c->load->args.size * c->load->args.batch;
 	bench_pace_done(&c->load->pace, &c->load->result.hist, c->begin_ns);
 	client_next(c);
 }
@@ -174,18 +189,19 @@ static void barrier_done(struct raft_barrier *req, int status)
 /* libraft calls back for the first command only, but replicates and commits a batch as one. */
 static int client_propose(struct client *c, unsigned int commands, raft_apply_cb callback)
 {
-	const struct bench_args *args = &c->load->args;
+	unsigned int entries = ONE_ENTRY_PER_APPLY ? 1 : commands;
+	size_t size = (size_t)c->load->args.size * (commands / entries);
 	struct raft_buffer bufs[BENCH_CLIENTS_MAX];
 	int ret = RAFT_NOMEM;
 	unsigned int n;
 
-	for (n = 0; n < commands; n++) {
-		bufs[n] = (struct raft_buffer){ raft_malloc(args->size), args->size };
+	for (n = 0; n < entries; n++) {
+		bufs[n] = (struct raft_buffer){ raft_malloc(size), size };
 		if (!bufs[n].base)
 			break;
-		memset(bufs[n].base, '.', args->size);
+		memset(bufs[n].base, '.', size);
 	}
-	if (n && n == commands)
+	if (n && n == entries)
 		ret = raft_apply(&c->load->node->raft, &c->apply, bufs, n, callback);
 	while (ret && n--)
 		raft_free(bufs[n].base);
@@ -296,6 +312,7 @@ static void load_start(struct node *node, const struct bench_args *args)
 	node->load = load;
 	load->node = node;
 	load->args = *args;
+	load->must_apply = node->applied;
 	load->active = args->threads / args->batch + 1;	/* one is for this function */
 	load->gathering = true;
 	for (i = 0; i < args->threads; i++) {
@@ -344,6 +361,9 @@ static void line_do(struct node *node, char *line)
 	} else if (!strcmp(args.mode, "low-latency")) {
 		uv_walk(&node->loop, disable_nagle, NULL);
 		raft_set_snapshot_threshold(&node->raft, UINT_MAX);
+		puts("ok");
+	} else if (!strcmp(args.mode, "heartbeat") && args.target) {
+		raft_set_heartbeat_timeout(&node->raft, atoi(args.target));
 		puts("ok");
 	} else if (strcmp(args.mode, "propose") && !args.read) {
 		puts("{\"error\":\"no such request\"}");
@@ -414,6 +434,9 @@ static int node_start(struct node *node, char **argv, int n, unsigned int id)
 		.restore = fsm_restore,
 	};
 	uv_loop_init(&node->loop);
+#ifdef RAFT_VERSION_NUMBER
+	node->transport.version = 1;
+#endif
 	ret = raft_uv_tcp_init(&node->transport, &node->loop);
 	if (!ret)
 		ret = raft_uv_init(&node->io, &node->loop, argv[2],
@@ -425,6 +448,9 @@ static int node_start(struct node *node, char **argv, int n, unsigned int id)
 		return ret;
 	raft_set_heartbeat_timeout(&node->raft, heartbeat);
 	raft_set_election_timeout(&node->raft, election);
+#ifdef RAFT_VERSION_NUMBER
+	raft_set_max_inflight_entries(&node->raft, BENCH_CLIENTS_MAX);
+#endif
 	raft_set_pre_vote(&node->raft, true);
 	raft_set_snapshot_threshold(&node->raft, SNAPSHOT_EVERY);
 	raft_set_snapshot_trailing(&node->raft, 1024);

@@ -119,11 +119,13 @@ libraft_up() {
 	[ -z "${ENCRYPTED:-}" ] || net=10.78.0
 	[[ -z ${ENCRYPTED:-} || -e /run/wg.1 ]] || wireguard_up
 	for i in 1 2 3; do
+		# Nodes that start together draw the same timeouts, and split the vote for ever.
+		sleep 0.337
 		mkdir "$dir/$i/libraft"
 		rm -f "/run/libraft.$i".*
 		mkfifo "/run/libraft.$i.in" "/run/libraft.$i.out"
 		eval "exec $((10 + i))<>/run/libraft.$i.in $((20 + i))<>/run/libraft.$i.out"
-		in_background "$i" "$RAFT_TOOLS/bench-libraft" "$i" "$dir/$i/libraft" "$2" "${3:-1000}" \
+		in_background "$i" "$RAFT_TOOLS/${BENCH_LIBRAFT:-bench-libraft}" "$i" "$dir/$i/libraft" "$2" "${3:-1000}" \
 			$net.{1,2,3}:7000 <"/run/libraft.$i.in" >"/run/libraft.$i.out"
 	done
 	libraft_find_leader && check_realtime

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deps.sh - installs the Debian packages needed for building and testing.
 #
-#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports languages ansible podman deb bench, or all
+#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports languages ansible podman deb bench plot, or all
 #   deps.sh -u                only renews apt's lists
 #
 # Installs only missing packages, and returns quickly if there are none. Never installs a
@@ -27,7 +27,8 @@ group() {
 	cases) echo git strace systemd udev etcd-client openssl python3-grpcio python3-protobuf ;;
 	check) group cases; echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy \
 		gcc g++ make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin ;;
-	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind wireguard-tools ;;
+	bench) echo libraft-dev libuv1-dev liblz4-dev libnghttp2-dev python3 stress-ng psmisc valgrind wireguard-tools ;;
+	plot) echo python3-matplotlib ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
 	arm64) echo gcc-12-aarch64-linux-gnu qemu-system-arm mmdebstrap ;;
 	s390x) echo gcc-12-s390x-linux-gnu mmdebstrap "qemu-system-$([ "$suite" = bookworm ] && echo misc || echo s390x)" ;;

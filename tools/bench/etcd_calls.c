@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * etcd_calls.c - encodes and decodes the few messages of etcd's API that bench-etcd needs.
+ */
+#include "etcd_calls.h"
+
+#include <arpa/inet.h>
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GRANT		"/etcdserverpb.Lease/LeaseGrant"
+#define WATCH		"/etcdserverpb.Watch/Watch"
+#define HEAD_MAX	64u	/* bytes of a request, without its value */
+#define LEASE_SECONDS	3600
+
+enum wire_type { NUMBER = 0, BYTES = 2 };
+
+/* A protobuf field: a number, or @value bytes at @data. A missing field is all zero. */
+struct field {
+	const uint8_t *data;
+	uint64_t value;
+};
+
+static void request_begin(struct grpc_call *call, size_t value_size)
+{
+	call->body = malloc(HEAD_MAX + value_size);
+	if (!call->body)
+		err(1, "a request");
+	call->len = GRPC_HEAD;
+}
+
+/* For BYTES, @value is the length, and the caller appends the bytes. */
+static void add_field(struct grpc_call *call, int number, enum wire_type type, uint32_t value)
+{
+	call->body[call->len++] = number << 3 | type;
+	for (; value >= 0x80; value >>= 7)
+		call->body[call->len++] = value | 0x80;
+	call->body[call->len++] = value;
+}
+
+static void add_key(struct grpc_call *call, unsigned int client)
+{
+	add_field(call, 1, BYTES, snprintf(NULL, 0, "c%u", client));
+	call->len += sprintf((char *)call->body + call->len, "c%u", client);
+}
+
+static uint64_t take_varint(struct field *from)
+{
+	uint64_t value = 0;
+
+	for (int shift = 0; from->value && shift < 64; shift += 7) {
+		value |= (uint64_t)(*from->data & 0x7f) << shift;
+		from->value--;
+		if (*from->data++ < 0x80)
+			break;
+	}
+	return value;
+}
+
+static struct field field_of(struct field message, unsigned int number)
+{
+	while (message.value) {
+		uint64_t tag = take_varint(&message), value = take_varint(&message);
+		uint64_t len = (tag & 7) == BYTES ? value : 0;
+
+		if (len > message.value)
+			break;
+		if (tag >> 3 == number)
+			return (struct field){ message.data, value };
+		message.data += len;
+		message.value -= len;
+	}
+	return (struct field){};
+}
+
+static bool take_message(struct etcd_query *q, struct field *message)
+{
+	uint32_t len;
+
+	if (fflush(q->call.response) || q->len - q->taken < GRPC_HEAD)
+		return false;
+	memcpy(&len, q->bytes + q->taken + 1, sizeof(len));
+	*message = (struct field){ (uint8_t *)q->bytes + q->taken + GRPC_HEAD, ntohl(len) };
+	if (q->len - q->taken < GRPC_HEAD + message->value)
+		return false;
+	q->taken += GRPC_HEAD + message->value;
+	return true;
+}
+
+static void query_start(struct grpc *g, const char *path, struct etcd_query *q)
+{
+	q->call.response = open_memstream(&q->bytes, &q->len);
+	if (!q->call.response || grpc_start(g, path, &q->call))
+		errx(1, "out of memory");
+}
+
+/* Returns the response, which is valid until the next call, or an empty one after an error. */
+static struct field ask(struct grpc *g, const char *path, struct grpc_call request)
+{
+	static struct etcd_query q;
+	struct field response;
+
+	free(q.bytes);
+	q = (struct etcd_query){ request };
+	query_start(g, path, &q);
+	while (q.call.is_open)
+		if (grpc_run(g, -1))
+			errx(1, "%s: the connection has failed", g->address);
+	if (q.call.status || !take_message(&q, &response))
+		response.value = 0;
+	fclose(q.call.response);
+	free(q.call.body);
+	/* fclose() may have moved the bytes. */
+	return (struct field){ (uint8_t *)q.bytes + GRPC_HEAD, response.value };
+}
+
+/* PutRequest { key = 1; value = 2; }, RangeRequest { key = 1; } */
+void etcd_key_request(struct grpc_call *call, unsigned int client, uint32_t value_size)
+{
+	request_begin(call, value_size);
+	add_key(call, client);
+	if (value_size)
+		add_field(call, 2, BYTES, value_size);
+	memset(call->body + call->len, '.', value_size);
+	call->len += value_size;
+}
+
+/* LeaseKeepAliveRequest and LeaseTimeToLiveRequest { ID = 1; } */
+void etcd_lease_request(struct grpc_call *call, unsigned int client)
+{
+	request_begin(call, 0);
+	add_field(call, 1, NUMBER, client + 1);
+}
+
+/* Reads client 0's key. RangeResponse { header = 1 { revision = 3; }; kvs = 2 { value = 5; } } */
+bool etcd_stored(struct grpc *g, uint64_t *revision, uint64_t *value_size)
+{
+	struct grpc_call range = {};
+	struct field response;
+
+	etcd_key_request(&range, 0, 0);
+	response = ask(g, ETCD_RANGE, range);
+	*revision = field_of(field_of(response, 1), 3).value;
+	*value_size = field_of(field_of(response, 2), 5).value;
+	return response.value;
+}
+
+/*
+ * The grant fails if an earlier load has made the lease, so a renewal tells whether it exists.
+ * LeaseGrantRequest { TTL = 1; ID = 2; }, LeaseKeepAliveResponse { TTL = 3; }
+ */
+bool etcd_lease_grant(struct grpc *g, unsigned int client)
+{
+	struct grpc_call grant = {}, renewal = {};
+
+	request_begin(&grant, 0);
+	add_field(&grant, 1, NUMBER, LEASE_SECONDS);
+	add_field(&grant, 2, NUMBER, client + 1);
+	ask(g, GRANT, grant);
+	etcd_lease_request(&renewal, client);
+	return field_of(ask(g, ETCD_KEEP_ALIVE, renewal), 3).value == LEASE_SECONDS;
+}
+
+/* Watches client 0's key. WatchRequest { create = 1 { key = 1; } }, response { created = 3; } */
+bool etcd_watch(struct grpc *g, struct etcd_query *watch)
+{
+	struct field response;
+
+	request_begin(&watch->call, 0);
+	add_field(&watch->call, 1, BYTES, 2 + strlen("c0"));
+	add_key(&watch->call, 0);
+	query_start(g, WATCH, watch);
+	while (!take_message(watch, &response))
+		if (!watch->call.is_open || grpc_run(g, -1))
+			return false;
+	return field_of(response, 3).value;
+}
+
+/* Has another event arrived? WatchResponse { events = 11; } */
+bool etcd_take_event(struct etcd_query *watch)
+{
+	struct field response;
+
+	while (take_message(watch, &response))
+		if (field_of(response, 11).value)
+			return true;
+	return false;
+}
