@@ -158,7 +158,7 @@ t_guide_saved_snapshot() {
 	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
 	[ "$total" -gt 0 ] || fail "the copy is '$total'"
 	on_machine 2 "raftctl create demo"
-	guide 2 ../early-builds "All three builds" 1
+	guide 2 backup "Restore a saved snapshot" 1
 	counter_at 2
 	is "$(total 2 0)" "$total" "the total after the restore"
 }
