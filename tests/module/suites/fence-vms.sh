@@ -44,7 +44,7 @@ ask "$first" "echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state &&
 	dmesg | grep -q 'stays awake while the fence is armed'"
 tap_pass "fence: the machine of the service refuses to suspend"
 
-# Trigger the fence with the test that use/failover.rst suggests to operators.
+# Trigger the fence with the test that use/failover-program.rst suggests to operators.
 send "$first" "pkill -STOP raftctl; ctl $first transfer demo"
 starts $((first % 3 + 1)) $(((first + 1) % 3 + 1))
 written=$(stat -c %s "$tmp/vm$first/ticks")
