@@ -19,7 +19,7 @@ CONFIGMAPS = CORE + "/configmaps"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 EVENTS = CORE + "/events"
 KINDS = "configmaps secrets serviceaccounts endpoints limitranges resourcequotas".split()
-ON_RAFT = machines.from_manual("etcd.rst", r"kube-apiserver (--etcd-servers.*?) \.\.\.")
+ON_RAFT = machines.from_manual("kubernetes.rst", r"kube-apiserver (--etcd-servers.*?) \.\.\.")
 ON_ETCD = f"--etcd-servers {migration.URL} {ON_RAFT.split(maxsplit=2)[2]} --event-ttl 90s"
 STREAMING = "?watch=1&sendInitialEvents=1&allowWatchBookmarks=1&resourceVersionMatch=NotOlderThan"
 LARGE = os.urandom(1 << 19).hex()

@@ -75,7 +75,7 @@ class Machine:
     def start(self):
         options = from_manual("etcd-operate.rst",
                               r"(--listen https.*?)\n\n").replace("10.77.0.1", self.host)
-        options += " " + from_manual("etcd.rst", r"``(--auto-compaction-retention .*?)``")
+        options += " " + from_manual("kubernetes.rst", r'(--auto-compaction-retention .*?)"')
         # The command and the capabilities of raft-etcd@.service.
         self.daemon = subprocess.Popen(
             self.inside(f"setpriv --bounding-set -all,{CAPABILITIES} "

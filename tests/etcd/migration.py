@@ -13,7 +13,7 @@ URL = "https://127.0.0.1:2379"
 
 def from_manual(pattern):
     """etcd shares the nodes' certificates."""
-    text = machines.from_manual("etcd-operate.rst", pattern)
+    text = machines.from_manual("etcd-migrate.rst", pattern)
     return text.replace("https://10.77.0.9:2379", URL).replace("etcd/", "").split()
 
 

@@ -71,7 +71,7 @@ def metrics(server):
 
 
 def limits(server):
-    manual = (TOP / "Documentation/use/etcd.rst").read_text()
+    manual = (TOP / "Documentation/reference/etcd.rst").read_text()
     most = int(re.search(r"^Transaction +(\d+) ", manual, re.M)[1])
     expect([server.request("/v3/kv/txn", {"success": [put(str(n), "") for n in range(count)]})[0]
             for count in (most, most + 1)], [200, 400], "a transaction has the manual's limit")

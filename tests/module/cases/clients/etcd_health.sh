@@ -169,7 +169,7 @@ protects() {
 t_etcd_recipes() {
 	local patroni password tls kubernetes
 	patroni=$(recipe etcd 'add a private address:\s+``\K[^`]+')
-	kubernetes=$(recipe etcd '--auto-compaction-retention [^`]+')
+	kubernetes=$(recipe kubernetes '--auto-compaction-retention [^"]+')
 	password=$(recipe etcd-operate '--password-file [^`]+')
 	tls=$(recipe etcd-operate '--listen https.*?\n\n')
 	(umask 077; echo root:0123456789abcdef >"$TMP/demo.password")

@@ -192,3 +192,15 @@ t_recipe_etcd_password() {
 	etcd_answers 'user name is empty'
 }
 t "raft-etcd@ gets a password" t_recipe_etcd_password 1
+
+t_recipe_kubernetes() {
+	local page=Documentation/use/kubernetes.rst
+	demo 1
+	at 1 'raftctl resize demo 16M; mount -t tmpfs none /etc/default; cd /etc/raft
+		openssl req -x509 -newkey ed25519 -noenc -subj /CN=test -keyout server.key -out server.crt
+		cp server.crt ca.crt'
+	example $page "Start raft-etcd" 1 | at 1 'cat >/etc/default/raft-etcd'
+	is "$(example $page "Start raft-etcd" 2 | at 1 'timeout 60 sh -e')" ok "the answer of /readyz"
+	at 1 'journalctl -u raft-etcd@demo' | grep '10.77.0.1:2379 requires a client certificate'
+}
+t "raft-etcd@ starts with the options for Kubernetes" t_recipe_kubernetes 1
