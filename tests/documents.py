@@ -122,12 +122,22 @@ def other_files() -> Iterator[str]:
 
 
 def unexplained_states() -> Iterator[str]:
-    """Problems that raftctl status or top reports, and the troubleshooting page omits."""
+    """Problems that raftctl status or top reports, and the page of states omits."""
     status, health = ((TOP / "tools/raftctl" / f).read_text(encoding="utf-8") for f in ("status/status.c", "common/health.c"))
     health += "".join((TOP / "tools/raftctl/common" / f).read_text(encoding="utf-8") for f in ("health.h", "health_node.c"))
-    page = (TOP / "Documentation/operate/troubleshooting.rst").read_text(encoding="utf-8")
+    page = (TOP / "Documentation/reference/states.rst").read_text(encoding="utf-8")
     for states in re.findall(r'"  ([A-Z]{3,}(?: [A-Z]+)?) ', status), re.findall(r'\(h, "([A-Z ]+)"', health):
         yield from (state for state in states or ["no states found"] if f"``{state}``" not in page)
+
+
+def alerts_without_remedy() -> Iterator[str]:
+    """Alerts that do not link to their own section of the manual, and sections without an alert."""
+    rules = (TOP / "tools/dist/monitoring/alerts.yml").read_text(encoding="utf-8").split("- alert: ")[1:]
+    alerts = {rule.split()[0]: rule for rule in rules}
+    page = (TOP / "Documentation/operate/alerts.rst").read_text(encoding="utf-8")
+    yield from set(alerts) ^ set(re.findall(r"^(Raft\w+)\n-+$", page, re.M))
+    yield from (name for name, rule in alerts.items()
+                if not re.search(rf'runbook_url: "\S+/operate/alerts\.html#{name.lower()}"', rule))
 
 
 def missing_pages() -> Iterator[str]:
@@ -146,7 +156,8 @@ def main() -> None:
                         ("the functions and scenarios for the paper's rules exist", other_rules()),
                         ("the functions on the architecture page exist", unknown_functions()),
                         ("pages that the sources cite exist", missing_pages()),
-                        ("the troubleshooting page has every state of status and top", unexplained_states()),
+                        ("the page of states has every state of status and top", unexplained_states()),
+                        ("each alert links to its remedy", alerts_without_remedy()),
                         ("raft(4) has the errors of raft.h", other_errors()),
                         ("the page of sysfs has the files of the module", other_files())):
         found = sorted(set(wrong))

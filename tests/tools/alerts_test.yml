@@ -17,12 +17,16 @@ tests:
         alertname: RaftMemberSilent
         exp_alerts:
           - exp_labels: {severity: warning, group: demo, node: 1, peer: 3}
-            exp_annotations: {summary: 'Node 3 of demo is silent: it is off, or cut off, or its disk hangs'}
+            exp_annotations:
+              summary: 'Node 3 of demo is silent: it is off, or cut off, or its disk hangs'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmembersilent'
       - eval_time: 5m
         alertname: RaftOneFailureLeft
         exp_alerts:
           - exp_labels: {severity: warning, group: demo, node: 1}
-            exp_annotations: {summary: 'If one more voter of demo fails, nothing is committed any more'}
+            exp_annotations:
+              summary: 'If one more voter of demo fails, nothing is committed any more'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftonefailureleft'
       - {eval_time: 1m, alertname: RaftMemberSilent, exp_alerts: []}
   - name: one member reboots once, and another keeps restarting
     interval: 15s
@@ -45,7 +49,9 @@ tests:
         alertname: RaftNoLeader
         exp_alerts:
           - exp_labels: {severity: critical, group: demo, node: 3, instance: c}
-            exp_annotations: {summary: 'Node 3 of demo knows no leader: it is cut off, or no majority is up'}
+            exp_annotations:
+              summary: 'Node 3 of demo knows no leader: it is cut off, or no majority is up'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftnoleader'
   - name: a node that lags; the other one is as far as the load lets it be
     interval: 15s
     input_series:
@@ -59,7 +65,9 @@ tests:
         alertname: RaftMemberLags
         exp_alerts:
           - exp_labels: {severity: warning, group: demo, node: 1, peer: 3}
-            exp_annotations: {summary: 'Node 3 of demo lacks entries that are a minute old: its disk or the network is slow'}
+            exp_annotations:
+              summary: 'Node 3 of demo lacks entries that are a minute old: its disk or the network is slow'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmemberlags'
   - name: a slow disk
     interval: 15s
     input_series:
@@ -74,7 +82,9 @@ tests:
         alertname: RaftDiskSlow
         exp_alerts:
           - exp_labels: {severity: warning, group: demo, node: 2}
-            exp_annotations: {summary: 'A write to the log of node 2 of demo took 30s: a leader may step down'}
+            exp_annotations:
+              summary: 'A write to the log of node 2 of demo took 30s: a leader may step down'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftdiskslow'
   - name: a full log
     interval: 15s
     input_series:
@@ -87,7 +97,9 @@ tests:
         alertname: RaftLogFull
         exp_alerts:
           - exp_labels: {severity: critical, group: demo, node: 2}
-            exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl status there names the remedy'}
+            exp_annotations:
+              summary: 'The log of node 2 of demo is full: raftctl status there names the remedy'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftlogfull'
       - {eval_time: 5m, alertname: RaftLogFills, exp_alerts: []}
   - name: a group that stays stopped, beside a running one of the same name
     interval: 1m

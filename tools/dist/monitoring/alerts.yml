@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # alerts.yml - alerts of Prometheus for what raftctl metrics writes; for rule_files.
 # "node" is the node that says it, "peer" the member that it speaks of.
+# runbook_url is the alert's remedy in the installed manual: Documentation/operate/alerts.rst.
 # Rules about a whole group keep all labels of the cluster, and take the group's id from
 # raft_group_up, so that a group of the same name in another cluster masks nothing.
 groups:
@@ -12,11 +13,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} knows no leader: it is cut off, or no majority is up"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftnoleader"
       - alert: RaftNodeFailed
         expr: raft_failed == 1
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped after an error, most likely of its disk"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftnodefailed"
       - alert: RaftGroupStopped
         expr: >-
           max without (group_id) (raft_group_up) == 0
@@ -25,12 +28,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} is not running: the group is stopped there, or the machine is down"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftgroupstopped"
       - alert: RaftGroupDown
         expr: max without (instance, node) (raft_group_up{group_id!="0"}) == 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.group }} is configured, but runs on no machine: see systemctl status raft@{{ $labels.group }}"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftgroupdown"
       # An older raftctl does not report the groups that are stopped.
       - alert: RaftNoGroups
         expr: raft_groups == 0 unless raft_configured_groups
@@ -38,30 +43,35 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No Raft group runs on {{ $labels.instance }}"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftnogroups"
       - alert: RaftMemberSilent
         expr: raft_peer_active == 0 unless ignoring (state) raft_member_state{state=~"deaf|other_.*"}
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} is silent: it is off, or cut off, or its disk hangs"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmembersilent"
       - alert: RaftMemberUnreachable
         expr: raft_member_state{state=~"deaf|mute|other_.*"} == 1
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} is running, but cannot take part ({{ $labels.state }}): see raftctl top on node {{ $labels.node }}"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmemberunreachable"
       - alert: RaftNoPath
         expr: raft_peer_no_path == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} receives nothing from another follower, so an election may fail: see raftctl top on node {{ $labels.node }}"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftnopath"
       - alert: RaftDiskFull
         expr: raft_member_state{state="disk_full"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} cannot store a snapshot: free space on its file system"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftdiskfull"
       # A saturated link retransmits up to 5 % of the entries, and more of a snapshot.
       - alert: RaftPathLossy
         expr: >-
@@ -72,18 +82,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} keeps retransmitting to node {{ $labels.peer }}: check both links, and run raftctl transfer if all its paths are lossy"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftpathlossy"
       - alert: RaftHeartbeatsLost
         expr: raft_peer_lossy == 1 and max_over_time(raft_peer_active[2m]) == 1
         for: 9m
         labels: {severity: warning}
         annotations:
           summary: "Many heartbeats from node {{ $labels.node }} of {{ $labels.group }} to node {{ $labels.peer }} get no reply: check both links and that member's disk"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftheartbeatslost"
       # The second condition catches repeated restarts, and works with older modules.
       - alert: RaftMemberFlapping
         expr: raft_peer_flapping == 1 or changes(raft_peer_active[15m]) > 5
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} keeps falling silent: check its link, and whether its disk pauses or its machine restarts"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmemberflapping"
       - alert: RaftMemberLags
         expr: >-
           raft_peer_match_index < ignoring (peer) group_left ()
@@ -92,6 +105,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} lacks entries that are a minute old: its disk or the network is slow"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmemberlags"
       - alert: RaftOneFailureLeft
         expr: >-
           (raft_voters_working < raft_voters and raft_voters_working == raft_voters_needed)
@@ -100,6 +114,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "If one more voter of {{ $labels.group }} fails, nothing is committed any more"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftonefailureleft"
       - alert: RaftDiskSlow
         expr: >-
           (raft_disk_running_write_seconds > raft_disk_last_write_seconds or raft_disk_last_write_seconds)
@@ -107,12 +122,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A write to the log of node {{ $labels.node }} of {{ $labels.group }} took {{ $value | humanizeDuration }}: a leader may step down"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftdiskslow"
       - alert: RaftLeaderDiskSlow
         expr: raft_disk_stays_slow == 1 and raft_leader == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The disk of node {{ $labels.node }}, the leader of {{ $labels.group }}, stays slow: run raftctl transfer, then check the disk"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftleaderdiskslow"
       # The leader reports it too, because a machine with a dead disk may not store its metrics.
       - alert: RaftDiskBad
         expr: >-
@@ -122,22 +139,26 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of node {{ $labels.peer }} of {{ $labels.group }} fails, hangs or is read-only: repair it before you stop another node"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftdiskbad"
       - alert: RaftLogMoved
         expr: raft_log_moved == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is no longer at its path: see raftctl status there before it restarts"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftlogmoved"
       - alert: RaftBackupFailed
         expr: raft_backup_failed == 1
         labels: {severity: warning}
         annotations:
           summary: "The scheduled backup of {{ $labels.group }} on node {{ $labels.node }} has failed: see journalctl -u raft-backup@{{ $labels.group }}"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftbackupfailed"
       - alert: RaftLogFull
         expr: raft_log_full == 1
         labels: {severity: critical}
         annotations:
           summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl status there names the remedy"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftlogfull"
       # A small log can refuse large commands while more than a tenth is free.
       - alert: RaftLogFills
         expr: >-
@@ -148,32 +169,38 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is nearly full, and no snapshot is taken: check its state machine, or use raftctl resize"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftlogfills"
       - alert: RaftEntriesMissing
         expr: raft_log_incomplete == 1 or raft_log_lost == 1 or raft_snapshot_damaged == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} lost a part of its data, and no leader sends it"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftentriesmissing"
       - alert: RaftSnapshotRefused
         expr: raft_snapshot_refused == 1
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} refuses the leader's empty snapshot: let a node with a state machine lead, and remove RetainEntries and RetainBytes"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftsnapshotrefused"
       - alert: RaftTwoOfOneId
         expr: increase(raft_duplicate_id_datagrams_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "Another machine runs as node {{ $labels.node }} of {{ $labels.group }}, too: stop one of them"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#rafttwoofoneid"
       - alert: RaftAlarm
         expr: raft_alarm_node > 0
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} is in conflict with node {{ $value }}: raftctl status there says what to do"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftalarm"
       - alert: RaftDataLost
         expr: increase(raft_conflicts_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} got messages that contradict its log: a node lost data, or they are forged"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftdatalost"
       - alert: RaftTimersLate
         expr: >-
           raft_timer_late_max_seconds > raft_election_timeout_seconds / 10
@@ -181,6 +208,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The machine of node {{ $labels.node }} of {{ $labels.group }} did not run its real-time threads for up to {{ $value | humanizeDuration }}"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#rafttimerslate"
       - alert: RaftServiceDown
         expr: >-
           max without (instance, node) (
@@ -190,6 +218,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The service of {{ $labels.group }} is down, unhealthy, starting or stopping: see raftctl lead --status"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftservicedown"
       - alert: RaftServiceFlapping
         expr: >-
           sum without (instance, node) (
@@ -198,25 +227,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The service of {{ $labels.group }} has moved or restarted more than three times in 15 minutes"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftserviceflapping"
       - alert: RaftAddressConflict
         expr: max without (instance, node) (raft_address_conflict) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Another machine answers for a floating address of {{ $labels.group }}: raftctl lead --status gives its MAC address"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftaddressconflict"
       - alert: RaftServiceLeaseLapses
         expr: increase(raft_gate_lapses_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "The lease of node {{ $labels.node }} of {{ $labels.group }} lapsed and blocked the floating address: ElectionTimeout must exceed the round trip under load"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftserviceleaselapses"
       - alert: RaftServiceNodeUnfit
         expr: raft_service_fit == 0
         for: 6m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} is not fit to run the service of {{ $labels.group }}: see raftctl lead's journal there"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftservicenodeunfit"
       - alert: RaftMetricsOld
         expr: time() - node_textfile_mtime_seconds{file=~".*raft.prom"} > 120
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has stopped updating its Raft metrics: see raft-metrics.service"
+          runbook_url: "file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmetricsold"
