@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Edits to the tests of released versions, for raftctl.sh. Each edit is for a corrected wrong result,
-# and corrections.rst lists it.
+# and gives its reason. If users must act on a correction, releases.rst tells them.
 
 # checkconf failed for a key file or log folder that was still to come.
 /^both_refuse\(\)/,/^}/s/checkconf/& --strict/

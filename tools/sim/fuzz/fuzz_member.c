@@ -77,7 +77,7 @@ static bool named(const struct raft_change *c, u32 id)
 
 /*
  * A leader of version 24b59c5 does not wait for the voters that a joint change
- * adds: early-builds.rst says to add them one at a time.
+ * adds: releases.rst says to add them one at a time.
  */
 static bool unwise(const struct raft_change_item *it)
 {
