@@ -13,7 +13,7 @@ cd "$(dirname "$0")/../../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 tree=$PWD/build/readme
-mapfile -t lines < <(sed -n '/^## On one machine/,/^Or load/s/^    //p' README.md)
+mapfile -t lines < <(sed -n '/^## On one machine/,/^## On three/s/^    //p' README.md)
 [[ ${lines[0]:-} == make* && ${lines[*]} == *insmod*prints:* ]] || die "README.md has no lines for one machine"
 
 # typed LINE: runs a README line in the copy of the sources, and reports a TAP result.
