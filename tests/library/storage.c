@@ -367,6 +367,28 @@ static void a_bad_save_names_its_cause(void)
 	CHECK(settle(nodes[1].r) == -ESPIPE && !group->group->nodes[1].snapshot);
 }
 
+/* Fills in each record's length afterwards, and then skips the record. */
+static int save_with_lengths(void *state, FILE *out)
+{
+	for (int i = 0; i < 3; i++) {
+		long at = ftell(out);
+		int len = fprintf(out, "?%ld", ((struct sum *)state)->sum) - 1;
+
+		CHECK(!fseek(out, at, SEEK_SET));
+		fprintf(out, "%d", len);
+		CHECK(!fseek(out, len, SEEK_CUR));
+	}
+	return 0;
+}
+
+static void save_may_seek_after_overwriting(void)
+{
+	machine.save = save_with_lengths;
+	call(start(1), "78", 0, 0);
+	take_snapshot(nodes[1].r);
+	CHECK(!settle(start(1)) && nodes[1].sum == 278278278);
+}
+
 static int load_descriptor(void *state, FILE *in)
 {
 	char text[32] = "";
@@ -481,6 +503,7 @@ void test_storage(void)
 	RUN(the_twin_finds_an_unpinned_save);
 	RUN(a_failed_snapshot_is_fatal_or_reported);
 	RUN(a_bad_save_names_its_cause);
+	RUN(save_may_seek_after_overwriting);
 	RUN(load_may_read_the_descriptor);
 	RUN(a_closed_stream_is_named);
 	RUN(a_state_resumes_inside_a_packed_entry);

@@ -17,6 +17,7 @@
 #define STEP	(4 << 20)
 
 struct writeback {
+	FILE *file;
 	int fd;
 	off64_t checked;	/* the file offset at the last check */
 	off64_t clean;		/* the file is written back up to this offset */
@@ -75,6 +76,11 @@ static ssize_t stream_write(void *cookie, const char *data, size_t len)
 		done += n;
 		write_back(w, lseek64(w->fd, 0, SEEK_CUR));
 	}
+	/*
+	 * glibc does not advance a custom stream's cached offset after a write. Mark it as unknown,
+	 * or an fseek(SEEK_CUR) that flushes these bytes would count from their start.
+	 */
+	w->file->_offset = -1;
 	return done;
 }
 
@@ -105,6 +111,7 @@ FILE *rko_writeback_stream(int fd)
 		free(w);
 		return NULL;
 	}
+	w->file = file;
 	w->fd = fd;
 	/* A state machine may call fileno(). This field is part of glibc's ABI. */
 	file->_fileno = fd;
