@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/wait.h>
+#include <wchar.h>
 
 #define GOLDEN_HISTORY	0x0102030405060708
 
@@ -389,6 +390,20 @@ static void save_may_seek_after_overwriting(void)
 	CHECK(!settle(start(1)) && nodes[1].sum == 278278278);
 }
 
+static int save_wide(void *state, FILE *out)
+{
+	return fwprintf(out, L"%ld", ((struct sum *)state)->sum) < 0 ? -EIO : 0;
+}
+
+static void a_raw_save_may_write_wide_characters(void)
+{
+	machine.flags = RAFTKO_SAVE_RAW | RAFTKO_LOAD_RAW;
+	machine.save = save_wide;
+	call(start(1), "78", 0, 0);
+	take_snapshot(nodes[1].r);
+	CHECK(!settle(start(1)) && nodes[1].sum == 78 && nodes[1].loads);
+}
+
 static int load_descriptor(void *state, FILE *in)
 {
 	char text[32] = "";
@@ -504,6 +519,7 @@ void test_storage(void)
 	RUN(a_failed_snapshot_is_fatal_or_reported);
 	RUN(a_bad_save_names_its_cause);
 	RUN(save_may_seek_after_overwriting);
+	RUN(a_raw_save_may_write_wide_characters);
 	RUN(load_may_read_the_descriptor);
 	RUN(a_closed_stream_is_named);
 	RUN(a_state_resumes_inside_a_packed_entry);

@@ -40,7 +40,8 @@ FILE *rko_snapshot_file(const struct raftko *r)
 	if (fd < 0)
 		return NULL;
 	unlink(path);
-	file = rko_writeback_stream(fd);
+	/* Without a header, save may use putwc() or freopen(), which crash on a custom stream. */
+	file = r->machine.flags & RAFTKO_SAVE_RAW ? fdopen(fd, "w+") : rko_writeback_stream(fd);
 	if (!file)
 		close(fd);
 	return file;
