@@ -97,15 +97,15 @@ part_source() {
 	has 'warning: DKMS.*make dkms-install' "$tmp/err" "it warns"
 	is "$(copies | xargs -n 1 | sort | xargs)" "2 3 3" "it leaves the copies of DKMS"
 	must "make dkms-install, with the same, older version" makes dkms-install VERSION=2
-	is "$(copies), $(sources)" "2 2, raft-2" "it replaces all other copies"
+	is "$(copies), $(sources)" "2 2, raft-2 raft-3" "it replaces all other copies, and keeps their sources"
 
 	echo '#error a slip' >"$tree/kmod/slip.c"
 	run makes dkms-install VERSION=2
 	has 'a slip' "$tmp/err" "a failed build shows its error"
-	is "$rc: $(copies), $(sources)" "2: 2 2, raft-2" "it changes nothing"
+	is "$rc: $(copies), $(sources)" "2: 2 2, raft-2 raft-3" "it changes nothing"
 	rm "$tree/kmod/slip.c"
 	must "make dkms-install can be repeated" makes dkms-install VERSION=2
-	is "$(copies), $(sources)" "2 2, raft-2.1" "one version remains"
+	is "$(copies), $(sources)" "2 2, raft-2 raft-2.1 raft-3" "each kernel still has one copy"
 
 	must "make install without DKMS's copy" inside 'dkms remove raft/2.1 --all; make -C /root/raft modules_install VERSION=2'
 	is "$(copies) $(grep -c 'warning: DKMS' "$tmp/err")" "2 0" "it does not warn"

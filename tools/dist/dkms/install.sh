@@ -33,12 +33,15 @@ copy_sources() {
 }
 
 # forget VERSION: removes it from DKMS, which could otherwise build it for a future kernel.
-forget() {
-	[ -z "$(dkms status -m raft -v "$1")" ] || dkms remove "raft/$1" --all
+forget() { [ -z "$(dkms status -m raft -v "$1")" ] || dkms remove "raft/$1" --all; }
+
+# retire VERSION: its sources stay, because they may have local edits, and a downgrade needs them.
+retire() {
+	forget "$1"
 	if is_packaged "/usr/src/raft-$1"; then
 		warn "remove the package raft-dkms, or its next upgrade competes with this module"
-	else
-		rm -rf "/usr/src/raft-$1"
+	elif [ -d "/usr/src/raft-$1" ]; then
+		echo "DKMS no longer uses /usr/src/raft-$1; delete it when you do not need it any more"
 	fi
 }
 
@@ -64,12 +67,18 @@ fi
 
 command -v dkms >/dev/null || die "install the package dkms first"
 # Edited sources can have the version of the installed ones, which must stay until the build succeeds.
-while [ -e "$src" ] || [ -e "/var/lib/dkms/raft/$name" ]; do name=$name.1 src=$src.1; done
+copy=0
+while [ -e "$src" ] || [ -e "/var/lib/dkms/raft/$name" ]; do
+	copy=$((copy + 1))
+	name=$version.$copy
+	src=/usr/src/raft-$name
+done
 others=$(versions)
 copy_sources
 if ! { dkms add "raft/$name" && build "$(uname -r)"; }; then
 	tail -n 30 "/var/lib/dkms/raft/$name/build/make.log" >&2 || :
 	forget "$name"
+	rm -rf "$src"
 	die "cannot build the module for Linux $(uname -r); the installed modules are unchanged"
 fi
 for kernel in /lib/modules/*/kernel; do
@@ -82,4 +91,4 @@ for kernel in /lib/modules/*/kernel; do
 	fi
 done
 replace_module "$(uname -r)"
-for other in $others; do is_built "$other" || forget "$other"; done
+for other in $others; do is_built "$other" || retire "$other"; done
