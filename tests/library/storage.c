@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <wchar.h>
 
@@ -390,6 +391,37 @@ static void save_may_seek_after_overwriting(void)
 	CHECK(!settle(start(1)) && nodes[1].sum == 278278278);
 }
 
+/* Makes the random calls of @seed on @file, and returns a hash of its offsets and its contents. */
+static uint64_t exercise(FILE *file, unsigned int seed)
+{
+	static char bytes[20000];
+	uint64_t hash = 0;
+	int c;
+
+	for (int i = 0; i < 12; i++) {
+		int len = rand_r(&seed) % (i % 3 ? 20 : sizeof(bytes)), call = rand_r(&seed) % 8;
+
+		if (call < 3)
+			fwrite(memset(bytes, 'a' + i, len), 1, len, file);
+		else if (call < 6)
+			fseek(file, len, (int[]){ SEEK_SET, SEEK_CUR, SEEK_END }[call - 3]);
+		else
+			hash = hash * 31 + (call == 6 ? ftell(file) : fflush(file));
+	}
+	for (rewind(file); (c = getc_unlocked(file)) != EOF;)
+		hash = hash * 31 + c;
+	hash += lseek(fileno(file), 0, SEEK_END);
+	CHECK(!fclose(file));
+	return hash;
+}
+
+static void the_writeback_stream_acts_like_a_file(void)
+{
+	for (unsigned int seed = 0; seed < 300; seed++)
+		CHECK(exercise(rko_writeback_stream(memfd_create("custom", 0)), seed) ==
+		      exercise(fdopen(memfd_create("plain", 0), "w+"), seed));
+}
+
 static int save_wide(void *state, FILE *out)
 {
 	return fwprintf(out, L"%ld", ((struct sum *)state)->sum) < 0 ? -EIO : 0;
@@ -519,6 +551,7 @@ void test_storage(void)
 	RUN(a_failed_snapshot_is_fatal_or_reported);
 	RUN(a_bad_save_names_its_cause);
 	RUN(save_may_seek_after_overwriting);
+	RUN(the_writeback_stream_acts_like_a_file);
 	RUN(a_raw_save_may_write_wide_characters);
 	RUN(load_may_read_the_descriptor);
 	RUN(a_closed_stream_is_named);

@@ -520,6 +520,7 @@ FILE *rko_snapshot_file(const struct raftko *r);
 void rko_snapshot_turn(struct raftko *r);
 
 /* writeback.c */
+bool rko_writeback_is_needed(int fd);
 FILE *rko_writeback_stream(int fd);
 
 #endif /* RAFTKO_INTERNAL_H */

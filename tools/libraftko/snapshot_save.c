@@ -41,7 +41,10 @@ FILE *rko_snapshot_file(const struct raftko *r)
 		return NULL;
 	unlink(path);
 	/* Without a header, save may use putwc() or freopen(), which crash on a custom stream. */
-	file = r->machine.flags & RAFTKO_SAVE_RAW ? fdopen(fd, "w+") : rko_writeback_stream(fd);
+	if (!(r->machine.flags & RAFTKO_SAVE_RAW) && rko_writeback_is_needed(fd))
+		file = rko_writeback_stream(fd);
+	else
+		file = fdopen(fd, "w+");
 	if (!file)
 		close(fd);
 	return file;

@@ -6,15 +6,22 @@
  * writeback throttling, that run stalls a log on the same disk, and deposes its leader. So the
  * stream keeps its dirty pages below the kernel's threshold. A smaller file is deleted before it
  * ever reaches the disk.
+ *
+ * The stream slows a large save, and lacks freopen() and wide characters. So it is used only for
+ * disks that need it.
  */
 #include "internal.h"
 
 #include <fcntl.h>
+#include <glob.h>
+#include <sys/stat.h>
 #include <sys/sysinfo.h>
+#include <sys/sysmacros.h>
 
 #ifdef __GLIBC__
 
-#define STEP	(4 << 20)
+#define STEP		(4 << 20)
+#define TEXT_MAX	4096
 
 struct writeback {
 	FILE *file;
@@ -23,19 +30,51 @@ struct writeback {
 	off64_t clean;		/* the file is written back up to this offset */
 };
 
+/* Reads the start of a file into @text, which stays empty after an error. */
+static char *read_text(const char *dir, const char *name, char text[TEXT_MAX])
+{
+	int fd;
+
+	snprintf(text, TEXT_MAX, "%s/%s", dir, name);
+	fd = open(text, O_RDONLY | O_CLOEXEC);
+	memset(text, 0, TEXT_MAX);
+	if (fd < 0)
+		return text;
+	if (read(fd, text, TEXT_MAX - 1) < 0)
+		*text = '\0';
+	close(fd);
+	return text;
+}
+
+/* Is @fd on a disk with mq-deadline and no throttling, perhaps below a partition, LVM or RAID? */
+bool rko_writeback_is_needed(int fd)
+{
+	char text[TEXT_MAX];
+	bool needed = false;
+	struct stat file;
+	glob_t queues;
+
+	if (fstat(fd, &file))
+		return false;
+	sprintf(text, "/sys/dev/block/%u:%u/{,slaves/*/,slaves/*/slaves/*/}{,../}queue",
+		major(file.st_dev), minor(file.st_dev));
+	if (glob(text, GLOB_BRACE, NULL, &queues))
+		return false;
+	for (char **queue = queues.gl_pathv; *queue; queue++)
+		needed |= strstr(read_text(*queue, "scheduler", text), "[mq-deadline]") &&
+			  !atoi(read_text(*queue, "wbt_lat_usec", text));
+	globfree(&queues);
+	return needed;
+}
+
 /* The kernel's threshold for background writeback, in bytes. A sandbox may hide /proc/vmstat. */
 static off64_t dirty_threshold(void)
 {
 	static const char name[] = "nr_dirty_background_threshold ";
-	int fd = open("/proc/vmstat", O_RDONLY | O_CLOEXEC);
 	struct sysinfo system = {};
-	char text[4096] = "", *line = NULL;
+	char text[TEXT_MAX], *line;
 
-	if (fd >= 0) {
-		if (read(fd, text, sizeof(text) - 1) > 0)
-			line = strstr(text, name);
-		close(fd);
-	}
+	line = strstr(read_text("/proc", "vmstat", text), name);
 	if (line)
 		return atoll(line + strlen(name)) * sysconf(_SC_PAGESIZE);
 	sysinfo(&system);
@@ -121,6 +160,12 @@ FILE *rko_writeback_stream(int fd)
 #else
 
 /* In other C libraries, a custom stream cannot support fileno(). */
+bool rko_writeback_is_needed(int fd)
+{
+	(void)fd;
+	return false;
+}
+
 FILE *rko_writeback_stream(int fd)
 {
 	return fdopen(fd, "w+");
