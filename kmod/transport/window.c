@@ -170,7 +170,7 @@ void raft_window_sent(struct raft_window *w, u32 bytes, u64 in_flight, u64 now)
 		w->filled = true;
 	if (in_flight >= w->size / 8)
 		w->used_at = now;
-	w->peak = max(w->peak, (u32)min_t(u64, in_flight, w->size));
+	w->peak = max_t(u32, w->peak, min_t(u64, in_flight, w->size));
 	if (!w->size || !raft_window_is_paced(w))
 		return;
 	rtt = round_trip(w);

@@ -162,7 +162,7 @@ static int load_and_verify(void)
 	if (!etcd_stored(&grpc, &after, &size)) {
 		result.unknown++;
 	} else if (after - before < answered || size != args.size) {
-		bench_fail("etcd has stored %" PRIu64 " of %" PRIu64 " puts, with %" PRIu64 " bytes",
+		bench_fail("etcd has stored %" PRIu64 " of %" PRIu64 " puts, of %" PRIu64 " bytes",
 			   after - before, answered, size);
 		result.failed++;
 	}

@@ -48,7 +48,7 @@ unpack() {
 	mkdir -p "$dir"
 	say "fetching $*"
 	(
-		cd "$dir"
+		cd "$dir" || exit
 		get() { apt-get -q -o APT::Sandbox::User=root "${LISTS[@]}" download "$@" >&2 </dev/null; }
 		get "$@" || { update; get "$@"; } || none "cannot fetch $*"
 		for deb in *.deb; do dpkg-deb -x "$deb" . && rm "$deb"; done
