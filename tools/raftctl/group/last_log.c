@@ -103,7 +103,8 @@ static bool is_early_copy(const struct ctl_place *place, const struct raft_conf 
 
 	/*
 	 * If the stamp (inode and ctime) is the same as at the last stop, the log is the original
-	 * file and not a copy. So a normal start skips the scan.
+	 * file and not a copy. That spares a block device the scan. A file's ctime changes with the
+	 * module's last write, after the stamp was taken.
 	 */
 	if (!place->commit || !ctl_place_is_of(place, conf) || place->stamp == ctl_place_stamp(log))
 		return false;

@@ -169,7 +169,7 @@ static bool is_gone(const char *path)
 
 /*
  * Return a stamp that distinguishes @log from its copies, or 0 on error. The stamp of a file
- * combines its inode number and its ctime, which the module's writes do not change.
+ * combines its inode number and its ctime, which does not change while the node runs.
  */
 uint64_t ctl_place_stamp(const char *log)
 {
