@@ -83,7 +83,7 @@ tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation 
 tap_include '' tap_at_least 11 tests/documents.py
 tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&
 	tools/bench/latency_report.py Documentation/performance/{latency,count}.json \
-		--pages Documentation/performance.rst README.md >/dev/null
+		--pages Documentation/performance.rst README.md --plot Documentation/performance/latency.svg >/dev/null
 tap_result $? "figures in the documents are those on record"
 
 installed() { needs "$1" "$1"; }

@@ -98,6 +98,16 @@ accepts "latency: a group slows reads by 20 %" beside shared-read-groups-1 '"mea
 rejects "latency: by 21 %" 'not ok .*1.21.*at most 1.20' beside shared-read-groups-1 '"mean_ns":1210000'
 accepts "latency: a bulk writer causes no election" beside shared-bulk-realtime '"mean_ns":1,"elections":0'
 rejects "latency: it causes one" 'not ok .*at most 0' beside shared-bulk-realtime '"mean_ns":1,"elections":1'
+# published ROW MEAN_MS OPTION...: checks a document against a record in which ROW has that latency.
+published() {
+	sed -E "/\"$1\"/s/(\"mean_ms\": )[0-9.]+/\1$2/" Documentation/performance/latency.json >"$tmp/edited"
+	tools/bench/latency_report.py "$tmp/edited" Documentation/performance/count.json "${@:3}"
+}
+page=(--pages Documentation/performance.rst)
+accepts "latency: a tie is no loss" published 'wan etcd read' 39.7 "${page[@]}"
+rejects "latency: a loss needs a reason" 'a peer wins wan api read' published 'wan etcd read' 39.5 "${page[@]}"
+rejects "latency: a loss must be on the page" 'differs' published 'cloud etcd large-1000K' 1 "${page[@]}"
+rejects "latency: an outdated plot" 'differs' published 'cloud etcd writers-8' 9 --plot Documentation/performance/latency.svg
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: writes a 5 s trace with a heartbeat of node 1 every 20 ms from BEGIN to END.

@@ -9,33 +9,36 @@
 #
 # A word selects a network (lan, cloud, wan), a system (ko, api for raft-etcd, libraft, etcd) or
 # loads, as in: latency.sh cloud ko 'writers-*' random. --help lists the loads.
-# PEERS=1 adds libraft and etcd. RAFT_KO=FILE measures another build of the module.
+# PEERS=1 adds Debian 13's libraft and etcd. RAFT_KO=FILE measures another build of the module.
 # A busy loop in etcd can stop simulated time. The guest then fails at its time limit: run it again.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
 cd "$LAB/../.."
-# shellcheck source=tools/bench/etcd.sh
-. tools/bench/etcd.sh
 out=build/latency mode=() select=() versions=()
-packages=(build um) programs=(build/{raftctl,raft-bench})
+packages=(build um) programs=(build/{raftctl,raft-bench,bench-snapshot,libraftko.so.0})
 
 case ${1:-} in
 --tap) mode=(--tap) select=(--goals); shift ;;
---record) mode=(--record --pages Documentation/performance.rst README.md); shift ;;
+--record)
+	mode=(--record --pages Documentation/performance.rst README.md --plot Documentation/performance/latency.svg)
+	packages+=(plot)
+	shift
+	;;
 -h | --help) sed -n '3,/^set/s/^# \?//p' "$0"; exec tools/bench/latency_plan.py --list ;;
 esac
 [ "${PEERS:-0}" = 0 ] || select+=(--peers)
 plan=$(tools/bench/latency_plan.py "${select[@]}" -- "$@")
 
 [[ $plan != *@(api|etcd)* ]] || programs+=(build/{bench-etcd,raft-etcd})
-[[ $plan != *libraft* ]] || programs+=(build/bench-{libraft,zeroed.so}) packages+=(bench)
+[[ $plan != *libraft* ]] || programs+=(build/bench-{libraft-trixie,zeroed.so}) packages+=(bench)
 tools/lab/deps.sh "${packages[@]}" >&2
+[[ $plan != *@(libraft|etcd)* ]] || peers=$(tools/bench/peers.sh)
 if [[ $plan == *libraft* ]]; then
-	versions+=("libraft=$(dpkg-query -Wf '${source:Upstream-Version}' libraft-dev)")
+	versions+=("libraft=$(sed -n 's/^Version: *//p' "$peers"/lib/*/pkgconfig/raft.pc)")
 fi
 if [[ $plan == *etcd* ]]; then
-	BENCH_ETCD=$(unpack_etcd)
+	BENCH_ETCD=$peers/bin
 	versions+=("etcd=$("${BENCH_ETCD:?}/etcd" --version | sed -n 's/^etcd Version: //p')")
 fi
 versions+=("raft.ko=$(tools/dist/version.sh --number)")

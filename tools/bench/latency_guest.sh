@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # latency_guest.sh NETWORK SYSTEM LOAD... - runs in the guest of latency.sh, and adds a line for
 # each load to $LAB_OUT/runs.jsonl. latency_plan.py describes the loads.
-# machine: um-sim -m 1536 -t 900 -e BENCH_ETCD
+# machine: um-sim -m 1536 -t 1800 -e BENCH_ETCD
 set -u
 # shellcheck source=tools/lab/guest.sh
 . "$(dirname "$0")/../lab/guest.sh"
@@ -12,7 +12,11 @@ set -u
 . tools/bench/latency_faults.sh
 # shellcheck source=tools/bench/latency_neighbours.sh
 . tools/bench/latency_neighbours.sh
-network=$1 system=$2 KO_LOG=64M KO_RETAIN=0
+# shellcheck source=tools/bench/latency_lifecycle.sh
+. tools/bench/latency_lifecycle.sh
+network=$1 system=$2 KO_LOG=64M KO_RETAIN=0 BENCH_LIBRAFT=bench-libraft-trixie
+# etcd is usually faster if it rarely commits its database.
+ETCD_COMMITS=60s
 REALTIME_IO=/sys/module/raft/parameters/realtime_io
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
@@ -60,19 +64,24 @@ machine_up() {
 # the daemons of raft-etcd start.
 cluster_up() {
 	local i settings=(Keys=/run/key) KO_LOG=$KO_LOG preload=''
+	local commit_interval=$ETCD_COMMITS
 	case $1 in
+	snapshots) commit_interval=100ms ;;
 	disk-catch-up) KO_LOG=160M settings+=(Memory=2M) ;;
 	restart) KO_LOG=256M ;;
-	zeroed) preload=$RAFT_TOOLS/bench-zeroed.so ;;
+	zeroed*) preload=$RAFT_TOOLS/bench-zeroed.so ;;
 	shared-bulk-realtime) echo Y >$REALTIME_IO || return ;;
 	esac
 	disks 0 0 0
 	# Go's runtime polls every 20 us, so etcd keeps the default timer slack. With several threads, it
 	# need not wait for that poll after a blocking system call.
 	[ "$system" != etcd ] || echo 50000 >/proc/self/timerslack_ns
-	LD_PRELOAD=$preload GOMAXPROCS=4 "${system}_up" /lab 100 1000 "${settings[@]}" || return
+	LD_PRELOAD=$preload GOMAXPROCS=4 ETCD_BACKEND_BATCH_INTERVAL=$commit_interval "${system}_up" /lab 100 1000 "${settings[@]}" || return
 	echo 1 >/proc/self/timerslack_ns
 	nap 1.5
+	[ "$system $1" != "etcd zeroed" ] || for i in /lab/?/etcd/member/wal/*.wal; do
+		dd if=/dev/zero of="$i" bs=64K seek=1 count=160 conv=notrunc,fsync status=none || return
+	done
 	# raft.ko does not compact its log under these loads either.
 	[ "$system" != libraft ] || for i in 1 2 3; do libraft_ask $i low-latency >/dev/null || return; done
 	sync
@@ -142,11 +151,17 @@ catch_up() {
 		"\"mean_ns\":$((ended - began))000,\"elapsed_ns\":$((ended - began))000}"
 }
 
-restart() {
-	local began
-	ctl $follower down g && echo 3 >/proc/sys/vm/drop_caches || return
-	began=${EPOCHREALTIME/./}
-	raft_up g $follower && echo "{\"done\":1,\"failed\":0,\"unknown\":0,\"mean_ns\":$((${EPOCHREALTIME/./} - began))000}"
+# The sectors and the flushes that the leader's disk has received.
+disk_counters() { awk '{ print $7, $16 }' "/sys/block/model$leader/stat"; }
+
+# renewals RATE: the first run grants the leases, so that only renewals are counted.
+renewals() {
+	local clients=$(($1 > 100 ? 16 : 1)) count=$(($1 > 100 ? samples : 40)) first last result
+	on "$leader" keep-alive -t $clients -n 1 >/dev/null && nap 2 && sync || return
+	read -ra first < <(disk_counters)
+	result=$(on "$leader" keep-alive -t $clients -r "$1" -n $count) || return
+	read -ra last < <(disk_counters)
+	echo "{\"disk_bytes\":$(((last[0] - first[0]) * 512)),\"disk_flushes\":$((last[1] - first[1])),${result#\{}"
 }
 
 udp_round_trip() {
@@ -166,25 +181,31 @@ run_load() {
 	used-writers-*) { writers 65 && at_random "$leader" propose -n 200; } >/dev/null && writers "${1##*-}" ;;
 	follower-writer) on $follower propose --warm-up 5 -n 50 ;;
 	random) at_random "$leader" propose -n $samples "${@:2}" ;;
-	read) on "$leader" read --warm-up 5 -n 30 ;;
-	follower-read) on $follower read --warm-up 5 -n 30 ;;
+	read | watch | keep-alive | time-to-live) on "$leader" "$1" --warm-up 5 -n 30 ;;
+	follower-read | follower-watch | follower-keep-alive) on $follower "${1#*-}" --warm-up 5 -n 30 ;;
 	read-after-write) on $follower read-after-write "/run/netns/n$leader" --warm-up 5 -n 50 ;;
 	random-reads) at_random "$leader" read -n $samples ;;
 	follower-random-reads) at_random $follower read -n $samples ;;
 	visible) on $follower visible "/run/netns/n$leader" -r 7 --warm-up 2 -n 20 ;;
 	large) on "$leader" propose -s 256K -r 1 --warm-up 4 -n 5 ;;
+	large-*) on "$leader" propose -s "${1#*-}" -r 2 --warm-up 3 -n 4 ;;
+	renewals-*) renewals "${1#*-}" ;;
 	snapshots) during_snapshots ;;
 	slow-disks) on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
 	catch-up) catch_up 6144 at_random "$leader" propose -n 1000 ;;
 	disk-catch-up) compact && catch_up 24576 : ;;
-	restart) restart ;;
+	restart) ctl $follower down g && timed raft_up g $follower ;;
+	create | join | restart-half-full | resize) lifecycle "$1" ;;
 	pausing) on "$leader" propose -t 32 --pause 1ms --warm-up 256 -n $samples "${@:2}" ;;
 	zeroed) writers 32 "${@:2}" ;;
+	zeroed-*) run_load "${1#*-}" "${@:2}" ;;
 	bulk-*) on "$leader" propose -t 16 -s "${1#*-}" --warm-up 128 -n 320 "${@:2}" ;;
 	loss-*) under_loss "${1#*-}" ;;
 	sick-*) beside_sick_node "${1#*-}" "${@:2}" ;;
 	shared-alone) writers 1 ;;
 	shared-bulk-log | shared-bulk-backup) beside_raftctl "${1##*-}" ;;
+	shared-bulk-snapshot*) beside_command 16 large_snapshot "$RAFT_TOOLS/bench-snapshot" ;;
+	shared-bulk-python*) beside_command 16 large_snapshot tools/bench/snapshot.py ;;
 	shared-bulk*) beside_bulk_writer ;;
 	shared-*) IFS=- read -ra words <<<"$1" && beside_writers "${words[@]:1}" ;;
 	*) die "no such load: $1" ;;
@@ -200,6 +221,7 @@ measure() {
 	[[ $1 != shared-* ]] || scheduler=mq-deadline durable=1000 mb_per_s=125
 	say "$network $system $*"
 	io_scheduler $scheduler || die "cannot select the I/O scheduler $scheduler"
+	writeback_throttling "$1" || die "the kernel has no writeback throttling"
 	disks $durable $iops $mb_per_s
 	nap 0.2
 	result=$(run_load "$@") || result=''
@@ -211,16 +233,40 @@ measure() {
 		"\"round_trip_us\":$round_trip,\"durable_us\":$durable,${result#\{}" >>"$LAB_OUT/runs.jsonl"
 }
 
+libraft_heartbeat() {
+	local i
+	for i in 1 2 3; do libraft_ask $i heartbeat "$1" >/dev/null || die "libraft does not answer"; done
+}
+
+# The report takes the best of several ways to drive libraft. After a pause, a command may wait for
+# the next heartbeat, so frequent heartbeats help.
+measure_libraft() {
+	measure "$1"
+	[[ ${1#zeroed-} != @(writers-*|random|pausing|zeroed|bulk-*|sick-*) ]] || measure "$1" --gather
+	[[ ${1#zeroed-} == @(large*|random*|pausing|read) ]] || return 0
+	libraft_heartbeat $((5 + round_trip / 10000 * 10))
+	measure "$1"
+	libraft_heartbeat 100
+}
+
+measure_all() { # measure_all LOAD...
+	local load
+	for load; do
+		# These loads need a new cluster: they depend on the log's contents or the congestion
+		# window.
+		[[ -z $leader || $load != @(writers-@(150|[2-9]00)|large*|snapshots|slow-disks|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
+			cluster_down
+		[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
+		follower=$((leader % 3 + 1))
+		if [ "$system" = libraft ]; then measure_libraft "$load"; else measure "$load"; fi
+	done
+	cluster_down
+}
+
 machine_up || die "cannot set up the machine"
-for load in "${@:3}"; do
-	# These loads need a new cluster: they depend on the log's contents or the congestion
-	# window.
-	[[ -z $leader || $load != @(writers-@(150|[2-9]00)|large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
-		cluster_down
-	[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
-	follower=$((leader % 3 + 1))
-	measure "$load"
-	# The report takes the better of the two ways to drive libraft.
-	[[ $system != libraft || $load != @(writers-*|random|pausing|zeroed|bulk-*|sick-*) ]] || measure "$load" --gather
-done
-cluster_down
+measure_all "${@:3}"
+# With many writers, etcd's default can be faster. The report takes the better result.
+if [ "$system" = etcd ]; then
+	mapfile -t loads < <(printf '%s\n' "${@:3}" | grep -xE 'writers-(8|32|128)')
+	ETCD_COMMITS=100ms measure_all "${loads[@]}"
+fi

@@ -9,6 +9,15 @@ io_scheduler() {
 	for i in 1 2 3; do echo "$1" >/sys/block/model$i/queue/scheduler || return; done
 }
 
+# writeback_throttling LOAD: it is on, as in Debian's kernel, unless the load's name says otherwise.
+writeback_throttling() {
+	local i default=-1
+	for i in 1 2 3; do
+		if [[ $1 == *-@(unthrottled|realtime) ]]; then echo 0; else echo $default; fi \
+			>/sys/block/model$i/queue/wbt_lat_usec || return
+	done
+}
+
 # neighbour read|fsync: uncached reads of 4 KiB, or appends of that size, each with a journal commit.
 neighbour() {
 	local count=50 file=/lab/$leader/neighbour began=${EPOCHREALTIME/./}
@@ -61,6 +70,18 @@ beside_command() {
 # The bulk write lasts longer than the five seconds for which mq-deadline may postpone another write.
 beside_bulk_writer() {
 	beside_command 7 dd if=/dev/zero of="/lab/$leader/bulk" bs=1M count=800 conv=fsync status=none
+}
+
+large_snapshot() { # large_snapshot PROGRAM
+	local seconds
+	TMPDIR=/lab/$leader LD_LIBRARY_PATH=$RAFT_TOOLS PYTHONPATH=tools/libraftko/python \
+		in_background "$leader" "$1" g 1000
+	for ((seconds = 0; seconds < LOAD_LIMIT; seconds++)); do
+		[ "$(raft_get g "$leader" snapshot)" = 0 ] || break
+		nap 1
+	done
+	end_processes
+	((seconds < LOAD_LIMIT))
 }
 
 # beside_raftctl log|backup: raftctl writes 64 MiB, which takes over three seconds at 20 MB/s.

@@ -11,6 +11,8 @@ NETWORKS = {"lan": "LAN", "cloud": "cloud", "wan": "WAN"}
 SYSTEMS = {"ko": "raft.ko", "libraft": "libraft", "api": "raft-etcd", "etcd": "etcd"}
 PEER_OF = {"ko": "libraft", "api": "etcd"}
 ALL = tuple(SYSTEMS)
+ETCD_API = ("api", "etcd")
+LIBRARIES = ("ko", "libraft")
 NO_LIBRAFT = ("ko", "api", "etcd")  # It serves clients only on the leader.
 
 
@@ -57,7 +59,7 @@ def crowd(n: int, goal: float, on_lan: float | None = None) -> dict[str, Load]:
     """More writers than two messages hold, in a new group and after other loads."""
     used = only_on("cloud", f"{n} writers in a used group", goal, ("ko",), "ratio")
     new = Load(f"{n} writers", on_lan, networks=tuple(NETWORKS) if on_lan else ("cloud",),
-               goals={"cloud ko": goal})
+               systems=LIBRARIES, goals={"cloud ko": goal})
     return {f"writers-{n}": new, f"used-writers-{n}": used}
 
 
@@ -71,7 +73,29 @@ def neighbour(call: str, n: int) -> dict[str, Load]:
         baseline=plain)}
 
 
+def large(size: str, title: str, goals: dict[str, float]) -> dict[str, Load]:
+    return {f"large-{size}": Load(f"{title} twice a second", judged="mean_ms", systems=ALL,
+                                  goals=goals)}
+
+
+def etcd_call(title: str, limit: tuple[float, float]) -> Load:
+    """The limit is that of raft-etcd's design, which logs renewals and forwards writes."""
+    return Load(title, 1.05, goal_on=tuple(NETWORKS), systems=ETCD_API, limit=limit)
+
+
+def elections(title: str) -> Load:
+    return only_on("lan", f"elections beside {title}", 0, ("ko",), "elections")
+
+
 READ = (1, 0)
+# Each of these loads needs the previous ones, and together they fill a guest's memory.
+LIFECYCLE = {
+    # 5.4 s to write the log, 2.2 s to listen for an old group, and 1 to 2 s for the election.
+    "create": only_on("cloud", "create, with a log of 640 MiB", 9700, ("ko",)),
+    "join": only_on("cloud", "join, when that log is half full", 9000, ("ko",)),
+    "restart-half-full": only_on("cloud", "restart with that log", None, ("ko",)),
+    "resize": only_on("cloud", "resize of that log to double", 44000, ("ko",)),
+}
 # latency_guest.sh runs them.  The first two check the model itself.
 LOADS = {
     "round-trip": Load("UDP round trip", 1.01, goal_on=tuple(NETWORKS), limit=READ),
@@ -80,12 +104,12 @@ LOADS = {
     **writers(2, 1.05, ALL),
     **writers(3, 1.25),
     **writers(4, 1.25),
-    **writers(8, 1.25, ("ko", "libraft")),
+    **writers(8, 1.25, ALL),
     **writers(32, 1.25, ALL),
     **writers(64, None),
     **writers(65, 1.25),
     **writers(100, 1.25),
-    **writers(128, 1.25),
+    **writers(128, 1.25, ALL),
     **crowd(200, 1.15, on_lan=1.25),
     "random": Load("random arrivals", 1.25, systems=ALL),
     "pausing": only_on("cloud", "32 writers that pause for 1 ms", None, ALL),
@@ -100,49 +124,82 @@ LOADS = {
                                   limit=READ, goals={"cloud api": 1.10}),
     "visible": Load("a follower's reader sees a lone command", 0.5, "mean_ms", ("lan",),
                     limit=(1.5, 1)),
+    "watch": etcd_call("a put until its watch event", (1, 1)),
+    "follower-watch": etcd_call("a put until its watch event, on a follower", (2, 1)),
+    "keep-alive": etcd_call("a keep-alive on the leader", (1, 1)),
+    "follower-keep-alive": etcd_call("a keep-alive on a follower", (2, 1)),
+    "time-to-live": etcd_call("a lease's time to live", READ),
+    "renewals-10": only_on("cloud", "10 keep-alives a second", 2.1, ETCD_API),
+    "renewals-1000": only_on("cloud", "1,000 keep-alives a second", 3.5, ETCD_API),
     **crowd(150, 1.25),
     **crowd(300, 1.25),
     **crowd(500, 1.25),
-    "large": only_on("wan", "256 KiB once a second", 44.7, ("ko", "libraft")),
-    "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ("api", "etcd"), "p99_ms"),
-    "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ("api", "etcd")),
+    "large": only_on("wan", "256 KiB once a second", 44.7, LIBRARIES),
+    **large("256K", "256 KiB", {"lan ko": 0.72, "lan api": 1.17, "cloud ko": 2.5, "cloud api": 3.8,
+                                "wan ko": 44.7, "wan api": 45.54}),
+    **large("1000K", "1,000 KiB", {"lan ko": 1.77, "lan api": 2.15, "cloud ko": 6.8,
+                                   "cloud api": 6.8, "wan ko": 55, "wan api": 60}),
+    "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ETCD_API, "p99_ms"),
+    "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ETCD_API),
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
     "disk-catch-up": only_on("cloud", "catch-up of 100 MB from disk", 85, ("ko",), "mb_per_s"),
     "restart": only_on("cloud", "restart with an empty log of 256 MiB", None, ("ko",)),
-    "zeroed": only_on("cloud", "32 writers on zeroed files", None, ("ko", "libraft")),
-    "bulk-32K": only_on("cloud", "16 writers of 32 KiB", 150, ("ko", "libraft"), "mb_per_s"),
-    "bulk-64K": only_on("cloud", "16 writers of 64 KiB", 250, ("ko", "libraft"), "mb_per_s"),
+    "zeroed": only_on("cloud", "32 writers on zeroed files", None, ALL),
+    "zeroed-writers-200": only_on("cloud", "200 writers on zeroed files", None, LIBRARIES),
+    "zeroed-pausing": only_on("cloud", "pausing writers on zeroed files", None, LIBRARIES),
+    "zeroed-large": only_on("wan", "256 KiB once a second on zeroed files", None, LIBRARIES),
+    "bulk-32K": only_on("cloud", "16 writers of 32 KiB", 150, LIBRARIES, "mb_per_s"),
+    "bulk-64K": only_on("cloud", "16 writers of 64 KiB", 250, LIBRARIES, "mb_per_s"),
     "loss-propose": only_on("cloud", "a follower's write at 1 % loss", 15, NO_LIBRAFT, "p99_ms"),
     "loss-read": only_on("cloud", "a follower's read at 1 % loss", 15, NO_LIBRAFT, "p99_ms"),
-    **sick("follower", ("ko", "libraft", "etcd"),
+    **sick("follower", ALL,
            lossy=("a follower loses 10 %", 0.95), narrow=("a follower has 2 Mbit/s", 0.95),
            far=("a follower is 100 ms away", 0.95), disk=("a follower has a 50 ms disk", 0.95)),
-    **sick("rerouted", ("ko", "libraft", "etcd"), lossy=("a lossy follower, a longer route", 0.95)),
-    **sick("leader", ("ko", "etcd"),
+    **sick("rerouted", ALL, lossy=("a lossy follower, a longer route", 0.95)),
+    **sick("leader", NO_LIBRAFT,
            lossy=("the leader loses 10 %", 0.35), narrow=("the leader has 2 Mbit/s", None)),
     "shared-alone": only_on("lan", "1 writer under mq-deadline", 1.00, ("ko",), "ratio"),
     **neighbour("read", 1),
     **neighbour("read", 2),
     **neighbour("fsync", 1),
     **neighbour("fsync", 2),
-    "shared-bulk": only_on("lan", "elections beside a bulk writer", 0, ("ko",), "elections"),
-    "shared-bulk-realtime": only_on("lan", "the same with realtime_io", 0, ("ko",), "elections"),
-    "shared-bulk-log": only_on("lan", "elections beside a new log", 0, ("ko",), "elections"),
-    "shared-bulk-backup": only_on("lan", "elections beside a backup", 0, ("ko",), "elections"),
+    "shared-bulk": elections("a bulk writer"),
+    "shared-bulk-unthrottled": elections("a bulk writer, unthrottled"),
+    "shared-bulk-realtime": elections("a bulk writer, with realtime_io"),
+    "shared-bulk-log": elections("a new log"),
+    "shared-bulk-backup": elections("a backup"),
+    "shared-bulk-snapshot": elections("libraftko's snapshot"),
+    "shared-bulk-snapshot-unthrottled": elections("libraftko's snapshot, unthrottled"),
+    "shared-bulk-python-unthrottled": elections("a snapshot in Python, unthrottled"),
+    **LIFECYCLE,
 }
 
 # etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.
-LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read")
+LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read", "watch",
+         "follower-watch", "keep-alive", "follower-keep-alive", "time-to-live", "large-256K",
+         "large-1000K")
 
 # The reason for each goal that is missed or barely met, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
 KNOWN_MISSES = {
-    "lan shared-bulk": "mq-deadline serves a sequential writer first, for up to five seconds",
+    "lan shared-bulk-unthrottled": "mq-deadline serves a sequential writer first",
+}
+# For each row that a peer wins, the section of performance.rst that says why.
+KNOWN_LOSSES = {
+    "* api *keep-alive": "Leases",
+    "* api time-to-live": "Leases",
+    "* api renewals-*": "Leases",
+    "wan ko random*": "Batching",
+    "* ko zeroed-writers-200": "Batching",
+    "* ko zeroed-pausing": "Batching",
+    "* api large-1000K": "Large commands",
+    "wan ko zeroed-large": "Large commands",
+    "* sick-leader-narrow": "A slow link",
 }
 
 
 def runs_on(network: str, system: str, name: str) -> bool:
-    if system in ("api", "etcd") and network != "cloud" and name not in LIGHT:
+    if system in ETCD_API and network != "cloud" and name not in LIGHT:
         return False
     return network in LOADS[name].networks and system in LOADS[name].systems
 
@@ -157,6 +214,11 @@ def reason_for_miss(network: str, name: str) -> str:
     """Empty if the goal must be met."""
     return next((reason for pattern, reason in KNOWN_MISSES.items()
                  if fnmatchcase(f"{network} {name}", pattern)), "")
+
+
+def reason_for_loss(network: str, system: str, name: str) -> str:
+    return next((reason for pattern, reason in KNOWN_LOSSES.items()
+                 if fnmatchcase(f"{network} {system} {name}", pattern)), "")
 
 
 def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
@@ -174,8 +236,10 @@ def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
             loads = [name for name in names if runs_on(network, system, name)
                      and (not goals or goal_of(network, system, name) is not None)]
             needed = {*loads, *(LOADS[name].baseline for name in loads)}
-            if loads:
-                boots.append([network, system, *(name for name in LOADS if name in needed)])
+            if usual := [name for name in LOADS if name in needed - LIFECYCLE.keys()]:
+                boots.append([network, system, *usual])
+            if needed & LIFECYCLE.keys():
+                boots.append([network, system, *LIFECYCLE])
     if not boots:
         sys.exit("latency.sh: these loads do not run on these networks and systems; see --help")
     return boots
@@ -190,7 +254,7 @@ def main() -> None:
     args = parser.parse_args()
     if args.list:
         for name, load in LOADS.items():
-            print(f"  {name:25}{load.title:41}{' '.join(load.networks):15}{' '.join(load.systems)}")
+            print(f"  {name:33}{load.title:52}{' '.join(load.networks):15}{' '.join(load.systems)}")
     else:
         for boot in plan(args.words, args.peers, args.goals):
             print(*boot)

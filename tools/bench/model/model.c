@@ -16,7 +16,7 @@
 #include <linux/xarray.h>
 
 #define DISKS		3
-#define DISK_BYTES	SZ_1G
+#define DISK_BYTES	SZ_4G
 #define QUEUE_DEPTH	32
 #define BURST_NS	(5 * NSEC_PER_MSEC)	/* burst size of the token buckets */
 
