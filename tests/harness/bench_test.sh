@@ -78,7 +78,7 @@ says '1.00 +2.00$'
 shared() {
 	local run='{"network":"cloud","system":"ko","load":"sick-follower-%s","round_trip_us":1,"durable_us":1,"done":9,'
 	run+='"mode":"propose","failed":0,"unknown":0,"elapsed_ns":1000000000,"per_second":%s,"mean_ns":1}\n'
-	tools/bench/latency_plan.py sick-follower-lossy >"$tmp/plan"
+	tools/bench/latency_plan.py ko sick-follower-lossy >"$tmp/plan"
 	# shellcheck disable=SC2059
 	printf "$run" dead 1000 lossy "$1" >"$tmp/runs.jsonl"
 	tools/bench/latency_report.py "$tmp/latencies" "$tmp/counts" --run "$tmp" --tap
