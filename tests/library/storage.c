@@ -394,6 +394,7 @@ static void save_may_seek_after_overwriting(void)
 /* Makes the random calls of @seed on @file, and returns a hash of its offsets and its contents. */
 static uint64_t exercise(FILE *file, unsigned int seed)
 {
+	static const int whence[] = { SEEK_SET, SEEK_CUR, SEEK_END };
 	static char bytes[20000];
 	uint64_t hash = 0;
 	int c;
@@ -404,7 +405,7 @@ static uint64_t exercise(FILE *file, unsigned int seed)
 		if (call < 3)
 			fwrite(memset(bytes, 'a' + i, len), 1, len, file);
 		else if (call < 6)
-			fseek(file, len, (int[]){ SEEK_SET, SEEK_CUR, SEEK_END }[call - 3]);
+			fseek(file, len, whence[call - 3]);
 		else
 			hash = hash * 31 + (call == 6 ? ftell(file) : fflush(file));
 	}

@@ -47,7 +47,8 @@ def losses(record: Results) -> str:
         reason = reason_for_loss(*row) or sys.exit(
             f"a peer wins {' '.join(row)}: give the reason in latency_plan.py")
         rows.append([*cells, f"`{reason}`_"])
-    return table(["Load", "Ours, ms", "Peer, ms", "Reason"], sorted(rows, key=lambda row: row[-1]))
+    rows.sort(key=lambda cells: cells[-1])
+    return table(["Load", "Ours, ms", "Peer, ms", "Reason"], rows)
 
 
 def renewals(record: Results) -> str:
