@@ -21,8 +21,8 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 		return "start its state machine for a snapshot, or use raftctl resize";
 	if (snap->st.retain_entries || snap->st.retain_bytes)
 		return p ? "raftctl resize there makes room" : "raftctl resize makes room";
-	return p ? "raftctl resize there makes room, or RetainEntries if no state machine exists" :
-		   "raftctl resize makes room, or RetainEntries if no state machine exists";
+	return p ? "raftctl resize there makes room, or RetainEntries if no state machine exists (it drops commands)" :
+		   "raftctl resize makes room, or RetainEntries if no state machine exists (it drops commands)";
 }
 
 /*

@@ -151,7 +151,7 @@ bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring 
 		if (!speaks_here(st, p))
 			continue;
 		if (p->heard_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
-			ctl_warn("%s: no answer from node %u: does it have this key?",
+			ctl_warn("%s: no answer from node %u: does it have this key?  Check afterwards with raftctl health --cluster",
 				 st->name, p->id);
 		} else if (p->key != ring->id[0]) {
 			ctl_warn("%s: node %u sends with the key %s, not with %s", st->name, p->id,

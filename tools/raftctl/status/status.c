@@ -78,7 +78,9 @@ static void snapshot_print(FILE *out, const struct raft_ioc_status *st)
 		fputs("  REFUSED  the leader's empty snapshot: the leader needs a state machine\n",
 		      out);
 	if (st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
-		fputs("  WANTED   a snapshot: waiting for the state machine to take one\n", out);
+		fprintf(out, "  WANTED   a snapshot: waiting for the state machine to take one%s\n",
+			st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE ? "" :
+			", if the group has one");
 	if (!st->coming)
 		return;
 	raft_size_format(st->coming_bytes, has, sizeof(has));
