@@ -70,12 +70,19 @@ readers_wait() {
 	pids=()
 }
 
+# group_up DIR ARGUMENT...: like ko_up. The second access to a page of tmpfs moves it to another LRU
+# list. That happens once in a log's life, so it must not count as a cost of each commit.
+group_up() {
+	ko_up "$@"
+	[ "$1" != /run/memory ] || cksum "$1"/?/ko.log >/dev/null
+}
+
 # ko_loads memory|disk ''|', key': starts a group, with a reader on each node if it uses disks. Its
 # log is compacted at about 16,400 entries, then after each 8,200. A load of 8,192 commands covers
 # one such period, with the compaction in its middle. The cost of a compaction varies, so shorter
 # periods would not give repeatable counts.
 ko_loads() {
-	ko_up "/run/$1" 100 1000 ${2:+"Keys=$PWD/key"}
+	group_up "/run/$1" 100 1000 ${2:+"Keys=$PWD/key"}
 	thread=$(pgrep '^raft/' | sed -n "${leader}p")
 	[ "$1" = memory ] || readers_up $((12288 + 8192 + 512))
 	measure warm-up propose -t 64 -b 64 -n 12288
@@ -102,13 +109,13 @@ part_module() {
 		offload on
 		stop ko
 		# A state machine would have to run on every node for the logs to be compacted.
-		KO_RETAIN=0 ko_up /run/memory 100 1000 SnapshotAt=100 ${key:+"Keys=$PWD/key"}
+		KO_RETAIN=0 group_up /run/memory 100 1000 SnapshotAt=100 ${key:+"Keys=$PWD/key"}
 		measure warm-up client bench-pipeline packed -t 256 -n 4096
 		measure "packed$key" client bench-pipeline packed -t 256 -n 8192
 		measure "packed, 64$key" client bench-pipeline packed -t 64 -n 4096
 		measure "library$key" client bench-pipeline library -t 64 -n 2048
 		stop ko
-		KO_LOG=64M ko_up /run/memory 100 1000 ${key:+"Keys=$PWD/key"}
+		KO_LOG=64M group_up /run/memory 100 1000 ${key:+"Keys=$PWD/key"}
 		SIZE=1M measure warm-up propose -n 8
 		SIZE=1M measure "large$key" propose -n 16
 		stop ko
@@ -136,7 +143,7 @@ part_eight() {
 	disks_up
 	for key in '' ', key'; do
 		for storage in memory disk; do
-			ko_up /run/$storage 100 1000 ${key:+"Keys=$PWD/key"}
+			group_up /run/$storage 100 1000 ${key:+"Keys=$PWD/key"}
 			[ $storage = memory ] || readers_up $((256 + 1024))
 			measure warm-up propose -t 8 -n 256
 			measure "eight, $storage$key" propose -t 8 -n 1024
