@@ -135,10 +135,14 @@ static void timer_closed(uv_handle_t *handle)
 
 static void load_end(struct load *load)
 {
+	uint64_t pending = 0;
 	unsigned int i;
 
 	bench_pace_end(&load->pace, &load->result);
-	if (load->node->applied < load->must_apply) {
+	/* The callback for a batch of several entries precedes all but the first of them. */
+	if (!ONE_ENTRY_PER_APPLY)
+		pending = (uint64_t)load->args.size * (load->args.threads - 1);
+	if (load->node->applied + pending < load->must_apply) {
 		bench_fail("libraft has acknowledged %" PRIu64 " bytes more than it has applied",
 			   load->must_apply - load->node->applied);
 		load->result.failed++;
