@@ -71,6 +71,9 @@ tap_result $? "no function has the name of a tool"
 # A substitution hides cmp's exit code, and cmp reports a shorter input only on stderr.
 ! git ls-files 'tests/*.sh' | xargs -r grep -nE '\$\([^()]*\bcmp .*\)'
 tap_result $? "no comparison in a command substitution"
+unguarded='"\$\((?!output |errors |matching )'
+! files 'tests/*.sh' | xargs -r grep -nP -e "\bis $unguarded(.*\)\" (\"\"|'') |.*\| (grep -c|wc ).*\)\" 0 )|! [^|]*\| grep.*\|\| fail"
+tap_result $? "no check for empty output passes when its command fails: see output in tests/tap.sh"
 git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$dir/spdx
 [ ! -s $dir/spdx ]
 tap_result $? "every file says its licence"

@@ -72,3 +72,25 @@ tap_done() {
 	[ $tap_count = 0 ] || echo "1..$tap_count"
 	exit $((tap_failures > 0))
 }
+
+# --- For checks that expect no output ---------------------------------------
+#
+# A command substitution hides the exit status, so a command that fails would pass such a check.
+# These functions turn the failure into output.
+#
+#   is "$(output find "$dir" -type f)" "" "files that are left"
+#   is "$(matching WARNING raftctl status)" "" "the warnings"
+
+# output COMMAND...: runs COMMAND. If it fails, even inside a pipeline, also prints that.
+output() { (set -o pipefail; "$@") || echo "$* exited with $?"; }
+
+# errors COMMAND...: like output, but prints COMMAND's stderr instead of its stdout.
+errors() { output only_stderr "$@"; }
+only_stderr() { { "$@" >/dev/null; } 2>&1; }
+
+# matching REGEX COMMAND...: like output, but prints only those lines of COMMAND that match.
+matching() { output filtered "$@"; }
+filtered() { "${@:2}" | or_none grep -aE -- "$1"; }
+
+# or_none COMMAND...: runs grep or pgrep, for which finding nothing is no failure.
+or_none() { "$@" || [ $? = 1 ]; }

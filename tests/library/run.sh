@@ -23,7 +23,7 @@ is "$(nm -D --defined-only "$lib/libraftko.so" | awk '$2 != "A" { print $3 }' | 
 	"$(sed 's/$/ versioned/' <<<"$declared")" "it exports exactly the functions of raftko.h, with versions"
 is "$(grep -oP '^\.It Fn \Kraftko_\w+' "$stage/usr/share/man/man3/raftko.3" | sort -u)" "$declared" "raftko(3) has them all"
 is "$(objdump -p "$lib/libraftko.so" | awk '/NEEDED|SONAME/ && !/ld-/ { print $2 }' | xargs)" "libc.so.6 libraftko.so.0" "it needs only libc"
-is "$(nm -g --defined-only "$lib/libraftko.a" | grep -E '^\w+ ' | grep -vE ' (raftko_|rko_|DW\.ref\.)')" "" "the static library keeps to its prefixes"
+is "$(matching '^\w+ ' nm -g --defined-only "$lib/libraftko.a" | grep -vE ' (raftko_|rko_|DW\.ref\.)')" "" "the static library keeps to its prefixes"
 
 for static in '' --static; do
 	# shellcheck disable=SC2046

@@ -50,7 +50,7 @@ forks() {
 }
 
 moves() { until_true answered_by_other "$at" || fail "no new node answers after $1: $(tail -n 4 "$TMP"/keeper.*)"; }
-never_two() { is "$(answered_twice | head -n 3)" "" "two nodes answered"; }
+never_two() { is "$(output answered_twice | head -n 3)" "" "two nodes answered"; }
 has_address() { [[ $(ip -n "n$1" -o addr) == *" ${2:-10.88.0.100}/"* ]]; }
 no_address() { [[ $(ip -n "n$1" -o addr) != *100/* ]]; }
 signal_both() { kill "-$1" "${keeper[$2]}" "$(guard_of "${keeper[$2]}")"; }

@@ -161,7 +161,7 @@ once_any_order() {
 # after same_logs, which writes $TMP/log.1.
 acked_there() {
 	[ -s "$2" ] || fail "nothing of $1 was acknowledged"
-	is "$(sort "$2" | uniq -d)" "" "indexes that were told twice"
+	is "$(output awk 'seen[$0]++' "$2")" "" "indexes that were told twice"
 	awk -F '\t' -v p="^$1-" 'NR == FNR { if ($4 ~ p) there[$1]; next } !($1 in there) { print "lost: index " $1; bad = 1 }
 		END { exit bad }' "$TMP/log.1" "$2" >&2 || fail "acknowledged and not there: some of $1"
 }

@@ -13,7 +13,7 @@ members_are() {
 	is "$(ctl "$1" member list g | cut -f1,2 | xargs)" "$2" "the members"
 }
 untouched() {
-	is "$(find "$TMP/node$1" -type f)" "" "files on machine $1"
+	is "$(output find "$TMP/node$1" -type f)" "" "files on machine $1"
 	refused 4 . ctl "$1" status g
 }
 stop() { local i; for i; do ctl "$i" down g --no-transfer; done; }

@@ -246,7 +246,7 @@ t_sync() {
 	raft_conf g 1 -s 1M SnapshotAt=7
 	is "$(ctl 1 sync "$RAFT_DIR/g.conf") $(raft_get g 1 snapshot_at)" "SnapshotAt = 7 7" "the change"
 	ctl 1 showconf g >"$TMP/g.conf"
-	is "$(ctl 1 sync "$TMP/g.conf")" "" "the changes of showconf's file"
+	is "$(output ctl 1 sync "$TMP/g.conf")" "" "the changes of showconf's file"
 	ctl 1 metrics | grep ^raft_term
 }
 t "today's raftctl reloads the configuration of an old module" t_sync 1
@@ -769,7 +769,7 @@ t_keepers() {
 		until_true answered_by_other $i || fail "no node takes over from node $i"
 		ip -n labbr link set v$i up
 		kill -CONT "$keeper"
-		is "$(answered_twice | head -n 3)" "" "two nodes answered after node $i was cut off"
+		is "$(output answered_twice | head -n 3)" "" "two nodes answered after node $i was cut off"
 	done
 	[ "$RELEASED" = 094d15e ] || gated+=' node=3'
 	is "$(raft_log g 2 | awk '/gate=/ { print $3 }' | sort -u | xargs)" "$gated" "claims that shorten the wait"
@@ -783,7 +783,7 @@ t_live_quorum() {
 	for leader in 1 3; do
 		lead "$leader"
 		sleep 15
-		for i in 1 2 3; do ! ctl $i status g | grep 'NO PATH' || fail "a false alarm at node $i"; done
+		for i in 1 2 3; do is "$(matching 'NO PATH' ctl $i status g)" "" "a false alarm at node $i"; done
 	done
 	ctl 1 member demote g 2 --force
 	until_true ctl 3 member promote g 2 --force || fail "a released module refuses --force"

@@ -148,7 +148,7 @@ has_units() {
 	local i states
 	for i; do
 		states=$(at "$i" "systemctl show -p Id,ActiveState,UnitFileState $UNITS")
-		is "$(awk -v RS= '!/=active/ || !/=enabled/ { print $1 }' <<<"$states" | xargs)" "" "units that are off on machine $i"
+		is "$(output awk -v RS= '!/=active/ || !/=enabled/ { print $1 }' <<<"$states" | xargs)" "" "units that are off on machine $i"
 	done
 }
 

@@ -34,7 +34,7 @@ t_playbook_cluster() {
 	raft_level demo 1 2 3
 	state >"$TMP/before"
 	form
-	is "$(changed_hosts)" "" "the hosts that the second run changes"
+	is "$(output changed_hosts)" "" "the hosts that the second run changes"
 	state | diff "$TMP/before" -
 
 	systemd_shutdown 1

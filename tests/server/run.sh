@@ -32,7 +32,7 @@ continue_from() {
 
 version_of() { dpkg-deb -f "$out/$1"/raft-dkms_*.deb Version; }
 boots() { tap_include "$1" boot "$(version_of "$2")" "$(kernels | tail -n 1)" "${@:3}"; }
-modules_in_initramfs() { inside 'lsinitrd /boot/initrd.img-$(uname -r) >/root/list; grep -c /raft.ko /root/list'; }
+modules_in_initramfs() { inside 'lsinitrd /boot/initrd.img-$(uname -r) >/root/list && grep -c /raft.ko /root/list'; }
 
 part_packages() {
 	use_ccache
@@ -59,7 +59,7 @@ part_upgrade() {
 	must "dracut replaces initramfs-tools" inside 'apt install --no-install-recommends dracut'
 	is "$(modules_in_initramfs)" 1 "dracut packs the module of 0.5"
 	must "the README's lines install the packages" inside "cd /root/new; $(sed -n '/^    flavor=/,/^$/p' README.md)"
-	is "$(kernels | grep -v cloud)" "" "they install no kernel of another flavor"
+	is "$(output kernels | grep -v cloud)" "" "they install no kernel of another flavor"
 	must "the runbook renews the initramfs" inside "$(grep -oP '``\Kdracut[^`]*' Documentation/runbooks/upgrade.rst)"
 	is "$(modules_in_initramfs)" 0 "dracut leaves the module out"
 	boots upgraded new one two three

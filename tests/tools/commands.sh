@@ -88,7 +88,7 @@ is "$(grep -c '.\{73\}' "$tmp/out") $(sed '/NODE/,$d' "$tmp/out" | tr -s ' \n' '
 	"0 $(sed '/NODE/,$d' "$tmp/plain" | tr -s ' \n' ' ')" "... long lines are wrapped, and lose no word"
 is "$(tail -n 3 "$tmp/out" | awk '{ print $1, $NF }' | xargs)" "NODE NEXT 1 0 2 0" "... the table ends with a whole column"
 NO_COLOR=1 term=xterm on_terminal 72 status
-is "$(grep -c 31m "$tmp/out")" 0 "... NO_COLOR counts"
+is "$rc $(grep -c 31m "$tmp/out")" "0 0" "... NO_COLOR counts"
 printf 'role 0\nleader 3\npeer 1 0x400 0\npeer 2 0 5\n' >"$STANDIN/status"
 term=xterm on_terminal 80 status
 is "$(tail -n 2 "$tmp/out" | awk '{ print $3 }' | xargs)" "voter voter" "... voters have one name"

@@ -137,7 +137,7 @@ must "... which joins" on 2 'raftctl join small node1 --witness <small-token'
 must "a refused join leaves neither files nor an enabled unit" on 3 '
 	raftctl join small node1 --witness <small-token 2>/tmp/said && exit 1
 	grep "more witnesses" /tmp/said
-	[ -z "$(find /etc/raft /var/lib/raft /etc/systemd -name "*small*")" ]'
+	[ -z "$(find /etc/raft /var/lib/raft /etc/systemd -name "*small*" 2>&1)" ]'
 
 must "the unit waits for its address, and tries again" on 1 '
 	ip addr add 10.78.0.1/24 dev eth0
@@ -176,7 +176,7 @@ must "purging raft-etcd stops and disables it, but not its group" on 1 '
 	old=$(systemctl show -P MainPID raft-etcd@late)
 	apt-get purge -y raft-etcd
 	[ ! -e "/proc/$old" ]
-	[ -z "$(find /etc/systemd -name "raft-etcd*")" ]
+	[ -z "$(find /etc/systemd -name "raft-etcd*" 2>&1)" ]
 	raftctl read late'
 must "all shut down cleanly" shut_down 1 2 3
 tap_done

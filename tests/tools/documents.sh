@@ -29,7 +29,7 @@ while read -r _ line; do
 	# shellcheck disable=SC2086
 	run timeout 1 env LD_PRELOAD="$top/build/standin.so" "$top/build/raftctl" $line </dev/null
 	n=$((n + 1))
-	[ "$rc" != 2 ] || is "$(cat err)" "" "raftctl $line"
+	[ "$rc" != 2 ] || tap_fail "raftctl $line" err
 done <commands
 if [ $n -gt 20 ]; then is 0 0 "$n commands in documents"; else is $n "more than 20" "commands in documents"; fi
 tap_done

@@ -32,11 +32,11 @@ boots() {
 	[ $EUID != 0 ] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
 	chmod -R a+rX "$tmp"
 	SYSTEMD_UNIT_PATH=$stage/etc/systemd/system:$units: HOME=/nonexistent LC_ALL=C \
-		"${user[@]}" /lib/systemd/systemd --test --system --unit=multi-user.target >"$tmp/boot" 2>&1
-	grep -qF "Action: $1 -> start" "$tmp/boot" && echo yes
+		"${user[@]}" /lib/systemd/systemd --test --system --unit=multi-user.target >"$tmp/boot" 2>&1 || return
+	! grep -qF "Action: $1 -> start" "$tmp/boot" || echo yes
 }
 if needs "systemctl enable raft@demo starts the group at boot" systemd; then
-	is "$(boots raft@demo.service)" "" "no group starts at boot unasked"
+	is "$(output boots raft@demo.service)" "" "no group starts at boot unasked"
 	run systemctl --root="$stage" enable raft@demo
 	is "$rc $(cd "$stage/etc/systemd/system" && echo ./*.wants/*)" "0 ./multi-user.target.wants/raft@demo.service ./raft.target.wants/raft@demo.service" \
 		"systemctl enable raft@demo"

@@ -26,7 +26,7 @@ keys() { printf '%s\n' "$@" >"$tmp/demo.key"; }
 # given: prints the keys in the last call to the mock kernel.
 given() { tail -n 1 "$STANDIN/calls" | sed -nE 's/.*( keys .*)/\1/p'; }
 # The output of the last command must not contain the key.
-silent() { is "$(cat "$tmp/out" "$tmp/err" | grep -cE "$base64|$hex")" 0 "$1 does not show the key"; }
+silent() { is "$(matching "$base64|$hex" cat "$tmp/out" "$tmp/err")" "" "$1 does not show the key"; }
 
 ctl genkey >"$tmp/one"
 ctl genkey >"$tmp/two"

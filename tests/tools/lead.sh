@@ -152,7 +152,7 @@ keep 2
 # The service of the first keeper may run a moment longer.
 runs_anew "$before"
 is "$(runs_at 2)" yes "its keeper is killed, and starts again"
-is "$(two)" "" "never two at a time"
+is "$(output two)" "" "never two at a time"
 
 # Node 2 gives up a long lease. Node 1 has a short timeout, and its log has lost the claim.
 before=$(token)
@@ -167,7 +167,7 @@ before=$(token)
 elect 1
 runs_anew "$before"
 is "$(runs_at 1)" yes "the lead goes to a node that does not know the last claim"
-is "$(two)" "" "... and never two, though their time-outs differ"
+is "$(output two)" "" "... and never two, though their time-outs differ"
 kill_keeper 1
 while [ -n "$(now_runs)" ]; do sleep 0.1; done
 elect 2

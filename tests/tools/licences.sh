@@ -9,15 +9,15 @@ cd "$top" || exit 2
 # lacking PROGRAM REGEX: prints PROGRAM's sources and headers whose licence does not match REGEX.
 lacking() {
 	local dependencies
-	make -s "$1" >&2
+	make -s "$1" >&2 || return
 	mapfile -t dependencies < <(make -nB "$1" | grep -oP ' -o \K\S+\.(?=o )' | sed 's/$/d/')
 	grep -ohE '\S+\.[ch]\b' "${dependencies[@]}" </dev/null | sort -u |
 		xargs grep -LE "SPDX-License-Identifier: .*($2)"
 }
 
-is "$(lacking build/raft-etcd 'or-later|OR MIT')" "" "all of raft-etcd may be linked with OpenSSL 3"
-is "$(lacking build/libraftko.so.0 'OR MIT')" "" "all of libraftko is available under MIT"
-is "$(grep -L 'Identifier: .*OR MIT' tools/libraftko/python/raftko/*.py examples/*.{c,py})" "" \
+is "$(output lacking build/raft-etcd 'or-later|OR MIT')" "" "all of raft-etcd may be linked with OpenSSL 3"
+is "$(output lacking build/libraftko.so.0 'OR MIT')" "" "all of libraftko is available under MIT"
+is "$(output or_none grep -L 'Identifier: .*OR MIT' tools/libraftko/python/raftko/*.py examples/*.{c,py})" "" \
 	"so are the Python package and the examples"
 has 'programs may use the library under MIT' README.md "the README says so"
 tap_check "the wheel has the same MIT text" cmp LICENSES/MIT tools/libraftko/python/LICENSE

@@ -107,7 +107,7 @@ is "$rc" 1 "snapshot --save to a device that is full"
 cksum <"$tmp/mine.log" >"$tmp/sum"
 run ctl snapshot demo --save "$tmp/mine.log"
 is "$rc $(cksum <"$tmp/mine.log")" "1 $(cat "$tmp/sum")" "snapshot --save does not touch a log"
-is "$(find "$tmp" -name 'copy.*' -o -name 'mine.log.*')" "" "snapshot --save leaves nothing else"
+is "$(output find "$tmp" -name 'copy.*' -o -name 'mine.log.*')" "" "snapshot --save leaves nothing else"
 
 # A new leader briefly knows no transfer target, so raftctl down must retry.
 fresh
@@ -275,7 +275,7 @@ run ctl status
 has '^  NOTE .*full one day.*RetainEntries' "$tmp/out" "status warns where nobody cuts the log"
 seen 'role 3' 'leader 1' 'state 0x1' 'retain_entries 10'
 run ctl status
-is "$(grep -c NOTE "$tmp/out")" 0 "... and not where the kernel does"
+is "$rc $(grep -c NOTE "$tmp/out")" "0 0" "... and not where the kernel does"
 seen 'role 3' 'leader 1' 'state 0x21' 'peer 1 0x400 -1' 'peer 2 0x2100 10' 'peer 3 0x100 -1'
 run ctl status
 has '^  FULL     the log of node 1, this one' "$tmp/out" "status of a node whose log is full"

@@ -58,7 +58,7 @@ part_install() {
 	makes all
 	for target in tools-install install etcd-install; do makes $target "DESTDIR=$stage"; done
 	is "$(installed -path '*/sbin/*') $(installed -name '*.ko')" "raft-etcd raftctl raftdump raft.ko" "programs and module"
-	is "$(cat "$tmp/err")" "" "make install prints no errors"
+	is "$(output cat "$tmp/err")" "" "make install prints no errors"
 	module=$(find "$stage" -name raft.ko)
 	is "$(readelf -S "$module" | grep -c debug_info) $(modinfo -F signer "$module")" "0 " "the module is stripped, and unsigned"
 	openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=owner -keyout "$tmp/key" -outform DER -out "$tmp/cert" 2>/dev/null
@@ -105,7 +105,7 @@ part_develop() {
 	# Only check that the target starts. The long tier runs it on three machines over ssh.
 	starts 'a: no root shell over ssh' bench HOSTS='a b c' SSH=false
 	RAFT_CACHE=$tmp/cache makes distclean
-	is "$(named_targets | grep -vxFf <(tried_targets) | xargs)" "" "no target is left untried"
+	is "$(output named_targets | grep -vxFf <(tried_targets) | xargs)" "" "no target is left untried"
 }
 
 "part_$1"

@@ -101,7 +101,7 @@ story_spared() {
 	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence without keeper and guard"
 	ctl 1 lead g --cleanup --address $ADDRESS --address 10.77.0.101/24%gone0
 	# Check only for a service on node 1, because node 2 may already have started its own.
-	is "$(now_runs | grep ' 1$')$(ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
+	is "$(matching ' 1$' now_runs)$(output ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
 	ctl 1 down g
 	starts
 }

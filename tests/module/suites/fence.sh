@@ -21,7 +21,7 @@ story() {
 	mkdir -p "$out"
 	touch "$TICKS"
 	tools/lab/boot.sh -o "$out" tests/module/suites/fence-guest.sh "$1" >"$out/log" 2>&1 || rc=$?
-	if "$2" && [ -z "$(two)" ]; then
+	if "$2" && [ -z "$(output two)" ]; then
 		tap_pass "fence: $3"
 	else
 		tap_fail "fence: $3"

@@ -599,7 +599,7 @@ t_service() {
 	worked
 	cp "$TICKS" "$TMP/nemesis" "$TMP/excused" "$TMP"/keeper.? "$LAB_OUT/"
 	two >"$TMP/two"
-	is "$(grep -vf <(sed 's/^/^token /' "$TMP/excused") "$TMP/two" | head -n 5)" "" "two at once"
+	is "$(output or_none grep -vf <(sed 's/^/^token /' "$TMP/excused") "$TMP/two" | head -n 5)" "" "two at once"
 	awk -v steps="$steps" '$2 > last { starts++; last = $2 } NR > 1 && $1 - before > 100 { without += $1 - before } { before = $1 }
 		END { printf "%d troubles, %d starts; in %d s the service ran nowhere for %d s\n", steps, starts, ($1 - first) / 1000, without / 1000 }
 		NR == 1 { first = $1 }' <(sort -n "$TICKS") >"$TMP/told"
@@ -654,13 +654,13 @@ address_storm() {
 
 t_address() {
 	address_storm true
-	is "$(answered_twice | head -n 5)" "" "two nodes answered"
+	is "$(output answered_twice | head -n 5)" "" "two nodes answered"
 	[ "$moves" -gt $((steps / 20)) ] || fail "the address has hardly moved"
 }
 long "an address: 3 nodes in trouble, and never two that answer" t_address 4
 tell
 
-no_second_answer() { [ -z "$(answered_twice)" ]; }
+no_second_answer() { [ -z "$(output answered_twice)" ]; }
 t_address_ungated() {
 	raft_unload
 	RAFT_MUTANT=gate-always-open raft_load

@@ -45,7 +45,7 @@ mount -t tmpfs tmpfs /var/lib/raft
 needs_modprobe() { ! insmod "$RAFT_KO" 2>"$tree.err" && grep -q 'Unknown symbol' "$tree.err"; }
 tap_check "nothing is preloaded: insmod alone fails" needs_modprobe
 for line in "${lines[@]:1}"; do typed "$line"; done
-tap_check "only the note and the folders of raftctl leave remain" test -z "$(find /etc/raft /var/lib/raft /dev/raft \
-	-maxdepth 1 \( -name '*demo*' -o -type c \) ! -name demo.place ! -name 'demo.left-*' 2>/dev/null)"
+tap_check "only the note and the folders of raftctl leave remain" test -z "$(output find /etc/raft /var/lib/raft /dev \
+	-maxdepth 1 \( -name '*demo*' -o -path /dev/raft \) ! -name demo.place ! -name 'demo.left-*')"
 tap_check "the log is kept" test -s /var/lib/raft/demo.left-*/demo.log
 tap_done

@@ -69,7 +69,7 @@ t_container_device() {
 	is "$(confined /dev/raft-a/log raftctl propose -g a --result 2)" 7 "the result with the device at its own path"
 	refused 4 'serves only the group a' inside propose -g b x
 	refused 1 'or is not b' confined /dev/raft example-total b
-	! host_ctl status | grep 'without naming' || fail "a group's device counts as unnamed"
+	is "$(matching 'without naming' host_ctl status)" "" "a group's device counts as unnamed"
 	host_ctl resize "$RAFT_DIR/a.conf" 16M --force | grep 'example-total (pid'
 
 	host_ctl down a
@@ -79,7 +79,7 @@ t_container_device() {
 	no_false_advice propose
 	refused 1 'group is stopped' confined /dev/raft example-total
 	no_false_advice libraftko
-	is "$(host_log b)" "" "the other log"
+	is "$(output host_log b)" "" "the other log"
 
 	rm "$RAFT_DIR"/a.1.*
 	host_up a

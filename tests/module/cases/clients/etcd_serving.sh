@@ -108,7 +108,7 @@ serves_again() {
 	watches_on $follower
 	only "after $1" health readyz grpc etcdctl alarms metric leader-read read stale-read watch leader-watch
 }
-refuses_puts() { is "$(try put call $follower kv/put '{"key":"key1"}' -f -m 0.5)" "" "a put with $1"; }
+refuses_puts() { is "$(output try put call $follower kv/put '{"key":"key1"}' -f -m 0.5)" "" "a put with $1"; }
 
 t_etcd_serving() {
 	local i
@@ -120,7 +120,7 @@ t_etcd_serving() {
 	! puts $follower 40 || fail "the log does not fill"
 	sleep 10
 	only "a full log" read stale-read
-	is "$(try put puts $follower 1 -m 0.5)" "" "a put with a full log"
+	is "$(output try put puts $follower 1 -m 0.5)" "" "a put with a full log"
 	is "$(try watch call $follower 'watch?[1-2]' '{}' --fail-early -m 0.5)" watch:waits "a watch that is repeated at once"
 	call $follower watch '{}' | grep 'not being committed'
 	rm /mnt/t?/filler

@@ -190,7 +190,7 @@ t_library_restore() {
 	on_machine 1 "$replay && raftctl backup g $TMP/backup && raftctl down g"
 	"$RAFT_TOOLS/raftdump" "$TMP/backup" | grep -a ' session [0-9]*.9: '
 	on_machine 2 "raftctl restore g $TMP/backup --address 10.77.0.2" 2>"$TMP/err"
-	is "$(grep session "$TMP/err")" "" "the warning"
+	is "$(output or_none grep session "$TMP/err")" "" "the warning"
 	on_machine 2 "$replay && raftctl down g && raftctl recover g --create --yes-i-lost-the-majority"
 	on_machine 2 "raftctl token g" >"$TMP/token"
 	on_machine 3 "raftctl join g 10.77.0.2 --token-file $TMP/token && $replay"

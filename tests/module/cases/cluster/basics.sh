@@ -63,7 +63,7 @@ t_failover_load() {
 	wait
 	same_logs g 1 2 3
 	# A proposal on a stopped node may be lost (outcome unknown), but is never applied twice.
-	is "$(sort "$TMP/log" | uniq -d)" "" "commands that are there twice"
+	is "$(output awk 'seen[$0]++' "$TMP/log")" "" "commands that are there twice"
 	for i in 1 2 3; do
 		acked_there "w$i" "$TMP/acked.$i"
 		[ -s "$TMP/w$i" ] || once_any_order 150 "w$i"

@@ -155,7 +155,7 @@ storm() {
 	sort "$TMP/all.1" >"$TMP/log.sorted"
 	sort "$TMP"/acked.? | comm -23 - "$TMP/log.sorted" >"$TMP/lost"
 	[ ! -s "$TMP/lost" ] || fail "acknowledged and not there: $(head -n 5 "$TMP/lost" | xargs)"
-	is "$(uniq -d "$TMP/log.sorted" | head -n 3)" "" "what is there twice"
+	is "$(output uniq -d "$TMP/log.sorted" | head -n 3)" "" "what is there twice"
 	is "$(grep -hci 'log is full' "$TMP"/refused.? | sort -n | tail -n 1)" 0 "refused for want of room"
 	echo "$n allocations failed, acknowledged $(cat "$TMP"/acked.? | wc -l), refused for want of memory $(cat "$TMP"/refused.? | grep -ci 'memory'), $turn times meddled, $worked worked, snapshots: $(for i in 1 2 3 4; do raft_get g $i snapshot; done | xargs)"
 }

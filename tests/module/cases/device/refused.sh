@@ -171,7 +171,7 @@ t_conf() {
 	refused 2 'node' ctl 1 up "$RAFT_DIR/g.conf" --node 9
 	refused 2 'heartbeat|Heartbeat' ctl 1 start g --node 1 --peer 1=10.77.0.1:7000 --election-timeout 100ms --heartbeat 200ms
 	ctl 1 show >"$TMP/groups"
-	is "$(cat "$TMP/groups")" "" "groups"
+	is "$(output cat "$TMP/groups")" "" "groups"
 }
 t "configurations that make no sense name file, line and what was expected" t_conf
 

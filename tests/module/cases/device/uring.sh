@@ -28,7 +28,7 @@ t_uring() {
 	pull $follower
 	uring_submit $follower small 3000 16 close
 	shows $follower pending 896
-	is "$(<"$TMP/uring")" "" "results without a quorum"
+	is "$(output cat "$TMP/uring")" "" "results without a quorum"
 	mend $follower
 	uring_ends "3000 ok"
 	uring_submit "$leader" large 20 50000

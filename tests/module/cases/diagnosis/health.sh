@@ -39,7 +39,7 @@ t_health_cluster() {
 	member 1 add-learner "$(where 5)"
 	for i in 1 2 4 5; do
 		passes $i --cluster 2>"$TMP/err"
-		is "$(<"$TMP/err")" "" "the warnings of node $i"
+		is "$(output cat "$TMP/err")" "" "the warnings of node $i"
 		# The check begins while the leader still lists node 3.
 		raft_down g 3
 		unhealthy $i 3 'SILENT' --cluster --timeout 3s

@@ -5,7 +5,7 @@
 # machine: um
 
 missing_paths() { ctl 1 metrics | sed -n 's/^raft_peer_no_path.*peer="\(.*\)"} 1/\1/p' | xargs; }
-paths_whole() { [ -z "$(missing_paths)" ]; }
+paths_whole() { [ -z "$(output missing_paths)" ]; }
 
 t_no_path() {
 	local before beacons
@@ -18,7 +18,7 @@ t_no_path() {
 		add rule ip wall c ip saddr 10.77.0.3 counter'
 	before=$(ctl 2 show g msgs_bad)
 	sleep 15
-	is "$(missing_paths)" "" "in a healthy group"
+	is "$(output missing_paths)" "" "in a healthy group"
 	is "$(ctl 2 show g msgs_bad)" "$before" "refused datagrams"
 	beacons=$(ns 2 nft list table ip wall | grep -oP 'packets \K\d+')
 	((beacons > 0 && beacons < 15)) || fail "$beacons beacons in 30 election timeouts"
@@ -39,7 +39,7 @@ t_no_path() {
 	sleep 2
 	raft_down g 3
 	sleep 15
-	is "$(missing_paths)" "" "while node 3 is down"
+	is "$(output missing_paths)" "" "while node 3 is down"
 	! status_has 2 'NO PATH' || fail "node 2 misses a node that is down"
 }
 t "a missing path between followers is reported, a stopped follower is not" t_no_path

@@ -67,6 +67,6 @@ t_trouble() {
 	grep -qE '[0-9]+ events, 3 nodes$' "$TMP/recorded" || fail "it says: $(cat "$TMP/recorded")"
 	grep -q 'node 1 is leader, term' "$TMP/run.html" || fail "the recording has no leader"
 	grep -q 'node 2 is follower, term' "$TMP/run.html" || fail "the recording has no follower"
-	[ -z "$(ls /sys/kernel/tracing/instances)" ] || fail "tracefs is not as it was"
+	[ -z "$(output ls /sys/kernel/tracing/instances)" ] || fail "tracefs is not as it was"
 }
 long "top names the node in trouble, five times; record has it all" t_trouble

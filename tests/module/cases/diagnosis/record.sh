@@ -17,7 +17,7 @@ t_record() {
 	kill $pid
 	wait $pid || fail "record exits with $?: $(cat "$TMP/recorded")"
 	grep -qE '[0-9]+ events, 3 nodes$' "$TMP/recorded" || fail "it says: $(cat "$TMP/recorded")"
-	[ -z "$(ls /sys/kernel/tracing/instances)" ] || fail "tracefs is not as it was"
+	[ -z "$(output ls /sys/kernel/tracing/instances)" ] || fail "tracefs is not as it was"
 }
 t "record has all nodes of this kernel, and leaves tracefs as it was" t_record
 

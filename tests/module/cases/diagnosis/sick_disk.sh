@@ -76,7 +76,8 @@ t_failed_blames_nobody() {
 	sleep 10
 	unhealthy 1 1 'FAILED'
 	is "$(wc -l <"$TMP/health")" 1 "the number of causes"
-	! { ctl 1 status g; ctl 1 top g; } | grep -E 'firewall|SILENT' || fail "the network is blamed"
+	is "$(matching 'firewall|SILENT' ctl 1 status g)" "" "status blames the network"
+	is "$(matching 'firewall|SILENT' ctl 1 top g)" "" "top blames the network"
 	pull 2
 	status_says 2 'node 3: .*firewall'
 }

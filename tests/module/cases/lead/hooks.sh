@@ -111,7 +111,7 @@ t_hooks_slow() {
 	reports $((first % 3 + 1)) running
 	is "$(holder) $(n_starts)" "$first 1" "the holder and the starts"
 	ctl "$first" down g 2>"$TMP/err"
-	is "$(<"$TMP/err")" "" "the messages of raftctl down"
+	is "$(output cat "$TMP/err")" "" "the messages of raftctl down"
 	keeper_says "$first" '--pre-down timed out after 45000 ms'
 }
 t "--post-up may take minutes, --pre-down gets 45 s, and raftctl down waits for it" t_hooks_slow 4

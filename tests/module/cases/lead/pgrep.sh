@@ -30,7 +30,10 @@ t_pgrep_check() {
 t "a compound check with pgrep -f fails once its server is gone" t_pgrep_check 1
 
 # warnings CHECK: runs raftctl lead with this health check, and counts its "also matches" warnings.
-warnings() { ns 1 timeout 1 "$RAFT_TOOLS/raftctl" lead g --check "$1" -- sleep 600 2>&1 | grep -c 'also matches' || :; }
+warnings() {
+	refused 124 '' ns 1 timeout 1 "$RAFT_TOOLS/raftctl" lead g --check "$1" -- sleep 600
+	or_none grep -c 'also matches' "$TMP/err"
+}
 
 t_pgrep_warning() {
 	local check

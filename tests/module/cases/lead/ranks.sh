@@ -37,7 +37,7 @@ t_rank_pause() {
 		client_link "$old" up
 	done
 	keeper_says 2 'pausing for 20 s'
-	is "$(sed -n '/pausing for 10 s/,/service starts/p' "$TMP"/keeper.[12] | grep -c 'is fit')" 0 "pauses that were waited for"
+	is "$(matching 'is fit' sed -n '/pausing for 10 s/,/service starts/p' "$TMP"/keeper.[12])" "" "pauses that were waited for"
 	ctl 2 set g Priority=5
 	stays 3 "while the preferred node pauses"
 	never_two

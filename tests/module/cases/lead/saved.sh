@@ -16,7 +16,7 @@ t_lead_saved() {
 	refused 1 'no service is saved' lead_on 1 --show
 	refused 0 'check: /nowhere/check: No such file' lead_on 1 --enable --post-up true --check '/nowhere/check -q'
 	refused 0 'post-up: /etc/passwd: Permission denied' lead_on 1 --enable --post-up '/etc/passwd>/dev/null'
-	is "$(lead_on 1 --enable --post-up '/bin/tru?' --pre-down /bin/true 2>&1 >/dev/null)" "" "warnings about hooks that work"
+	is "$(errors lead_on 1 --enable --post-up '/bin/tru?' --pre-down /bin/true)" "" "warnings about hooks that work"
 	lead_on 1 --enable --stop 1s --addr 10.77.0.100/24%eth0 -- printf '[%s]' "${words[@]}"
 	is "$(stat -c '%U %a' "$file")" "root 600" "the file"
 	shown=$(lead_on 1 --show)
@@ -39,7 +39,7 @@ t_lead_saved() {
 	[ ! -e "$file" ] || fail "--disable leaves the file"
 	on_machine 1 "$shown"
 	is "$(lead_on 1 --saved)" "$(printf '[%s]' "${words[@]}")" "the command's arguments"
-	is "$(raft_log g 1 | grep -c 'printf\|10\.77')" 0 "settings in the log"
+	is "$(matching 'printf|10\.77' raft_log g 1)" "" "settings in the log"
 	reports 1 nowhere
 	on_machine 1 'raftctl status g' >"$TMP/page"
 	! grep 'full one day' "$TMP/page" || fail "the status warns of a log that the kernel compacts"
@@ -51,7 +51,7 @@ t "saved options come back as they were given" t_lead_saved 1
 t_lead_differs() {
 	holders 3
 	move_to 1
-	is "$(cat "$TMP"/keeper.* | grep -c differ)" 0 "warnings about equal settings"
+	is "$(matching differ cat "$TMP"/keeper.*)" "" "warnings about equal settings"
 	kill "${keeper[2]}" "${keeper[3]}"
 	hold 2 --stop 5s
 	hold 3 --check true
@@ -101,7 +101,7 @@ t_lead_edited() {
 	refused 1 'undoing the change' under_systemd "$enable --check broken"
 	is "$(lead_on 1 --show 2>&1)" "$shown" "the options after a failed change"
 	under_systemd 'raftctl lead g --disable'
-	is "$(service_metric)" "" "the metric after --disable"
+	is "$(output service_metric)" "" "the metric after --disable"
 	lead_on 1 --enable --post-up true
 	is "$(service_metric)" 0 "the metric of a saved service that has never run"
 }

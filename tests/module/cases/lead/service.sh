@@ -31,7 +31,7 @@ keep() {
 
 starts() { until_true started "$token" || fail "the service does not start: $(tail -n 3 "$TMP"/keeper.*)"; }
 
-alone() { is "$(two | head -n 3)" "" "two at once"; }
+alone() { is "$(output two | head -n 3)" "" "two at once"; }
 
 t_lead() {
 	local rc=0 first
@@ -72,7 +72,7 @@ t_lead_command() {
 	is $rc 137 "exit code of a command that was killed: $(cat "$TMP/err")"
 	ctl 1 lead g --stop 1s -- sh -c 'sleep 600 &' 2>"$TMP/err"
 	grep -q 'must stay in the foreground' "$TMP/err" || fail "it said: $(cat "$TMP/err")"
-	is "$(pgrep -f 'sleep 600')" "" "what a command has left"
+	is "$(output or_none pgrep -f 'sleep 600')" "" "what a command has left"
 	( exec nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" lead g --stop 1s --signal USR1 -- \
 		sh -c 'trap "exit 9" USR1; touch "$0"; while :; do sleep 0.1; done' "$TMP/up" ) 2>"$TMP/err" &
 	until_true test -e "$TMP/up" || fail "it does not start: $(cat "$TMP/err")"
@@ -197,7 +197,7 @@ t_lead_check() {
 	starts
 	isnt "$at" "$first" "where it runs after its check hung"
 	said "$first" 'the check timed out'
-	is "$(pgrep -xf 'sleep 700')" "" "checks that are left"
+	is "$(output or_none pgrep -xf 'sleep 700')" "" "checks that are left"
 	rm "$TMP/hangs.$first"
 	touch "$TMP/wrong"
 	for i in 1 2 3 4; do starts; done
@@ -259,7 +259,7 @@ t_lead_alerts() {
 	keepers 1
 	: >"$TMP/state"
 	snap 1 --index "$(raft_get g 1 applied)" --file "$TMP/state"
-	is "$(ctl 1 tail g --no-follow | grep -c 'lead claim')" 0 "claims in the compacted log"
+	is "$(matching 'lead claim' ctl 1 tail g --no-follow)" "" "claims in the compacted log"
 	is "$(ctl 1 lead g --status)" "node 1, token $token" "--status"
 	scrape 1
 	kill -KILL "${keeper[1]}"

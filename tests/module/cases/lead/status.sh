@@ -69,7 +69,7 @@ t_conflict_enable() {
 	reports 2 running
 	refused 0 'conflict: the machines .* both answer' enable_on 2 "${ADDRESSES[@]}"
 	ip -n n4 addr del 10.88.0.100/24 dev eth1
-	is "$(enable_on 2 "${ADDRESSES[@]}" 2>&1 >/dev/null)" "" "the warnings if only the holder answers"
+	is "$(errors enable_on 2 "${ADDRESSES[@]}")" "" "the warnings if only the holder answers"
 	refused 0 'its network is on eth1: is eth0 the right interface' enable_on 2 "${ADDRESSES[@]/eth1/eth0}"
 	grep -q 'node 1 has it, but does not answer here' "$TMP/err" || fail "--enable says $(<"$TMP/err")"
 }
@@ -100,7 +100,7 @@ t_arp_ignore() {
 	answers_arp 10.88.0.100 || fail "an address without a warning is silent"
 	ns 1 sysctl -qw net.ipv4.conf.all.arp_ignore=1
 	answers_arp 10.99.0.100 || fail "the advice does not help"
-	is "$(enable_on 1 "${apart[@]}" 2>&1 >/dev/null)" "" "the warnings after the advice"
+	is "$(errors enable_on 1 "${apart[@]}")" "" "the warnings after the advice"
 	ns 1 sysctl -qw net.ipv4.conf.eth1.arp_ignore=8
 	refused 0 '10.88.0.100.*arp_ignore is 8' enable_on 1 "${ADDRESSES[@]}"
 }

@@ -301,7 +301,7 @@ t_ctl_set() {
 	mkdir -p "$RAFT_DIR/s"
 	cp "$RAFT_DIR/shown.conf" "$RAFT_DIR/s/g.conf"
 	ctl 1 sync "$RAFT_DIR/s/g.conf" >"$TMP/sync"
-	is "$(cat "$TMP/sync")" "" "what differs from showconf"
+	is "$(output cat "$TMP/sync")" "" "what differs from showconf"
 	# raftctl sync restores the settings in the original file, and resets all others to
 	# defaults.
 	ctl 1 sync "$RAFT_DIR/g.conf" >"$TMP/sync"
@@ -309,7 +309,7 @@ t_ctl_set() {
 	grep -qx 'MaxBatch = 64' "$TMP/sync" || fail "sync said: $(cat "$TMP/sync")"
 	is "$(ctl 1 show g max_batch)" 64 "max_batch after sync"
 	ctl 1 sync "$RAFT_DIR/g.conf" >"$TMP/sync"
-	is "$(cat "$TMP/sync")" "" "what is left to sync"
+	is "$(output cat "$TMP/sync")" "" "what is left to sync"
 	sed 's/^\[Group\]/[Group]\nId = 77/' "$RAFT_DIR/g.conf" >"$RAFT_DIR/s/g.conf"
 	refused 1 'is for group' ctl 1 sync "$RAFT_DIR/s/g.conf"
 	sed '/Id = 3/,$d' "$RAFT_DIR/g.conf" | sed '$d' >"$RAFT_DIR/s/g.conf"
@@ -598,7 +598,7 @@ t_ctl_peers_overruled() {
 	raft_conf g 1
 	raft_up g 1
 	raft_level g 1 2 3
-	is "$(ctl 1 member list g | grep -c voter)" 0 "voters that node 1 knows of"
+	is "$(matching voter ctl 1 member list g)" "" "voters that node 1 knows of"
 }
 t "... and does not fall back on them" t_ctl_peers_overruled
 

@@ -12,7 +12,7 @@ restore_disk() { new_log "$1"; cp "$TMP/disk$1"/* "$RAFT_DIR/"; }
 small_cluster() { cluster g 3 -s 1M "$@"; }
 commit_all() { lines "$1" 3 | propose g "$leader" -q; raft_level g "${@:2}"; }
 lead_at() { leader=$1; ctl "$1" transfer -g g "$1" >/dev/null; shows "$1" role leader; }
-has_no_leader() { sleep 8; [ -z "$(raft_leader g "$@")" ] || fail "node $(raft_leader g "$@") leads"; }
+has_no_leader() { sleep 8; [ -z "$(output raft_leader g "$@")" ] || fail "node $(raft_leader g "$@") leads"; }
 commit_is_stored() {
 	"$RAFT_TOOLS/raftdump" "$RAFT_DIR/g.$1.log" >"$TMP/dump" 2>&1 || :
 	grep -q " commit $(raft_get g "$1" commit) " "$TMP/dump"

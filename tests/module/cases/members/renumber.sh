@@ -197,7 +197,7 @@ t_renumber_clone() {
 	klog_gets 'node 3 answers at its old address'
 	addresses_logged '10.77.0.1 10.77.0.2 10.77.0.3' 1 3
 	is "$(raft_get g 3 incarnation)" "$original" "the original's incarnation"
-	is "$(raft_log g 4)" "" "the copy's log"
+	is "$(output raft_log g 4)" "" "the copy's log"
 }
 t "a copy does not take over from a node that still answers" t_renumber_clone 4
 

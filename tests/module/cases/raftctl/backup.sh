@@ -71,7 +71,7 @@ t_backup_snapshot() {
 	cluster g 1
 	take_state 300001
 	lines after 3 | propose g 1 -q
-	is "$(snap 1 --save "$TMP/copy" 2>&1 >/dev/null)" '' "stderr, for cron"
+	is "$(errors snap 1 --save "$TMP/copy")" "" "stderr, for cron"
 	ns 1 script -qec "$RAFT_TOOLS/raftctl snapshot g --save $TMP/copy" /dev/null | grep '3 later entries are not in this copy'
 	ctl 1 backup g - | tee "$BACKUP" | "$RAFT_TOOLS/raftdump" --check -
 	backup_has "snapshot at index 2, 3 commands"
@@ -209,7 +209,7 @@ t_restore_failures() {
 	for size in 1m 4200k; do
 		refused 1 'the log needs 4' on_machine 2 "mount -t tmpfs -o size=$size tmpfs /var/lib/raft; $restore --log-size 4M <$BACKUP"
 	done
-	is "$(files_at 2)" "" "the files after the failures"
+	is "$(output files_at 2)" "" "the files after the failures"
 
 	# Withhold the checksum at the end of the backup, and kill the restore while it waits.
 	on_machine 2 "mkfifo $TMP/pipe; $restore <$TMP/pipe & exec >$TMP/pipe; head -c -32 $BACKUP; kill -9 \$!; wait"

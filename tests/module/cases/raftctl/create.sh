@@ -276,7 +276,7 @@ t_join_common_file() {
 
 	refused 0 'Delete it, and set Node = 1 and Listen = 10.77.0.1:7000' ctl 1 sync "$RAFT_DIR/g.conf"
 	sed '/^\[Peer/,$d; s/^\[Group.*/&\nNode = 1\nListen = 10.77.0.1:7000/' "$RAFT_DIR/g.conf" >"$TMP/g.conf"
-	is "$(ctl 1 sync "$TMP/g.conf" 2>&1)" "" "sync, after following the advice"
+	is "$(output ctl 1 sync "$TMP/g.conf" 2>&1)" "" "sync, after following the advice"
 	stop 1
 	ctl 1 up "$TMP/g.conf"
 	ctl 1 propose one

@@ -27,7 +27,7 @@ transcript() {
 		if grep -q raft1- "$TMP/out"; then tee "$TMP/token"; else cat; fi <"$TMP/out"
 	done < <(sed -nE 's/^node([0-9])# /\1 /p' "$TMP/shown") >"$TMP/printed"
 	is "$(grep '^set ' "$TMP/printed")" "$(grep '^set ' "$TMP/shown")" "the log in $2"
-	is "$(grep -E '^(Created|Joined|Removed) ' "$TMP/shown" | grep -vxFf "$TMP/printed")" "" "not printed in $2"
+	is "$(output or_none grep -E '^(Created|Joined|Removed) ' "$TMP/shown" | grep -vxFf "$TMP/printed")" "" "not printed in $2"
 }
 
 t_readme() {

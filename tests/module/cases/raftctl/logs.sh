@@ -47,7 +47,7 @@ t_log_moved_running() {
 	mv "$TMP/node1/lib/g.log" "$TMP/renamed.log"
 	log_at "$TMP/renamed.log"
 	ctl 1 propose early
-	! ctl 1 status g | grep WARNING || fail "a renamed log counts as deleted"
+	is "$(matching WARNING ctl 1 status g)" "" "a renamed log counts as deleted"
 	on 1 down g
 	boot 1
 	has_log 1 early
@@ -186,7 +186,7 @@ t_log_failed_join() {
 	unmount_disk 3
 	queries_only 3
 	refused 1 'made a new log' joins 3 --replace 2
-	is "$(ls "$TMP/node3/lib")" "" "files that the failed join has left"
+	is "$(output ls "$TMP/node3/lib")" "" "files that the failed join has left"
 	mount_disk 3
 	boot 3
 }

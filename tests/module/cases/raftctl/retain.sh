@@ -55,9 +55,9 @@ t "create --retain says how many commands are retained" t_create_retained_count 
 t_set_retention_lapses() {
 	create --force
 	refused 0 'until the node restarts.*/etc/raft/g.conf' on 1 set g RetainEntries=10
-	is "$(on 1 set g Priority=1 2>&1)" "" "the output for another setting"
+	is "$(output on 1 set g Priority=1 2>&1)" "" "the output for another setting"
 	echo 'RetainEntries = 20' >>"$TMP/node1/etc/g.conf"
-	is "$(on 1 set g RetainEntries=20 2>&1)" "" "the output for the saved limit"
+	is "$(output on 1 set g RetainEntries=20 2>&1)" "" "the output for the saved limit"
 	rm "$TMP/node1/etc/g.conf"
 	on_machine 1 "script -qec 'raftctl set g RetainBytes=64K' /dev/null" | grep 'until the node restarts'
 }

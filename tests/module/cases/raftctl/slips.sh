@@ -15,7 +15,7 @@ t_slip_name() {
 	join_as "$TMP/typo.conf" --learner
 	ctl 2 down typo
 	refused 1 'already node 2 .*/typo.conf' join_as g
-	is "$(find "$TMP/node2" -name 'g.*')" "" "files of the second name"
+	is "$(output find "$TMP/node2" -name 'g.*')" "" "files of the second name"
 	rm "$TMP"/node2/*/typo.*
 	join_as g
 }

@@ -18,7 +18,7 @@ t_retention_set() {
 	local n
 	cluster g 1 -s 4M
 	put 1 800 3000 --batch 32
-	is "$(ctl 1 set g RetainEntries=900 2>&1)" "" "the output for a limit that fits"
+	is "$(output ctl 1 set g RetainEntries=900 2>&1)" "" "the output for a limit that fits"
 	refused 0 'the log, not the limit, decides' ctl 1 set g RetainEntries=2000
 	is "$(kept 1)" 800 "the commands"
 	for n in {1..8}; do

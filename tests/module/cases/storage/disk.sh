@@ -110,7 +110,7 @@ t_lost_log() {
 	raft_up g 2 3
 	until_true node_lost 2 || fail "node 2 does not say that it lost its log"
 	ns 1 sleep 5
-	[ -z "$(raft_leader g 2 3)" ] || fail "what two nodes had is lost: node $(raft_leader g 2 3) leads"
+	[ -z "$(output raft_leader g 2 3)" ] || fail "what two nodes had is lost: node $(raft_leader g 2 3) leads"
 	is "$(raft_get g 2 last)" 0 "entries of a node that is not let in"
 	raft_up g 1
 	is "$(raft_wait_leader g 1 2 3)" 1 "the leader"

@@ -310,7 +310,7 @@ t_snap_file_hangs() {
 	dmsetup resume hangs
 	! wait $pid || fail "a snapshot of a group that has stopped was taken"
 	grep -q 'was stopped' "$TMP/snap" || fail "it says: $(cat "$TMP/snap")"
-	is "$(ctl 1 snapshot g --save - 2>/dev/null | wc -c)" 0 "bytes of the snapshot that the group has"
+	is "$(output ctl 1 snapshot g --save - 2>/dev/null | wc -c)" 0 "bytes of the snapshot that the group has"
 	same_logs g 1
 	once 10 a
 	once 10 b
@@ -581,7 +581,7 @@ t_decay_waits() {
 	until_true lacks "$follower" || fail "node $follower does not say what it lacks"
 	ctl "$follower" status g | grep -q '^  LACKS    entries' || fail "status does not say so"
 	sleep 5
-	[ -z "$(raft_leader g "$follower" "$third")" ] || fail "a leader without what was acknowledged"
+	[ -z "$(output raft_leader g "$follower" "$third")" ] || fail "a leader without what was acknowledged"
 	# The node remembers the loss across a restart.
 	raft_down g "$follower"
 	raft_up g "$follower"

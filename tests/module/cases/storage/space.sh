@@ -83,7 +83,7 @@ t_space_follower_refuses() {
 	ctl 1 set g RetainEntries=5
 	wait $!
 	ctl 2 propose again
-	! raft_log g 2 | grep -x refused || fail "a refused command was committed"
+	is "$(matching '^refused$' raft_log g 2)" "" "a refused command was committed"
 }
 t "a follower of a full leader refuses commands, and wakes pollers when there is room" t_space_follower_refuses 2
 

@@ -10,7 +10,7 @@ REMINDER='stay disabled.*raft-lead@demo, raft-etcd@demo, raft-backup@demo.timer'
 
 is_member() { is "$(raft_get demo "$1" removed)" no "whether node $1 is removed"; }
 no_unit_remains() {
-	is "$(at "$1" 'systemctl list-units -q --plain "raft*@*"; find /etc/systemd/system -type l -name "raft*"')" "" "units"
+	is "$(output at "$1" 'systemctl list-units -q --plain "raft*@*"; find /etc/systemd/system -type l -name "raft*"')" "" "units"
 }
 
 t_unit_leave() {

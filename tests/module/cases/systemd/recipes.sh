@@ -176,7 +176,7 @@ t_recipe_failover() {
 	ip -n n2 address | grep -F 10.77.0.10/
 	follow 2 use/failover 'journalctl' | grep web:
 	follow 2 use/failover 'raftctl lead web --disable'
-	is "$(ip -n n2 address show to 10.77.0.10)" "" "the address of the removed service"
+	is "$(output ip -n n2 address show to 10.77.0.10)" "" "the address of the removed service"
 }
 t "a floating address moves for maintenance" t_recipe_failover 2
 

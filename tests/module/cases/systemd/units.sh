@@ -131,7 +131,7 @@ t_unit_console() {
 	refused 4 . ctl 1 status demo
 	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStart= 'ExecStart=env -i /usr/local/sbin/raftctl up %i'
 	at 1 'systemctl start raft@demo'
-	! journal 1 | grep systemctl || fail "the unit has waited for itself"
+	is "$(matching systemctl journal 1)" "" "the unit has waited for itself"
 }
 t "up activates the unit from a console, but not from the unit itself" t_unit_console 1
 
@@ -159,7 +159,7 @@ t_unit_network_hook() {
 	unit_file 1 'my\x2dapp.service' '[Unit]' {After,Requires}=raft@demo.service "${ONESHOT[@]}" ExecStart=true
 	unit_file 1 raft@demo.service.d/own.conf '[Unit]' 'Wants=missing.service my\x2dapp.service'
 	at 1 'systemctl stop raft@demo network-online.target networking'
-	is "$(at 1 'raftctl up demo' 2>&1)" "" "the output of up"
+	is "$(output at 1 'raftctl up demo' 2>&1)" "" "the output of up"
 	unit_is 1 active raft@demo
 	unit_gets 1 active "'my\x2dapp'"
 	unit_is 1 inactive network-online.target
@@ -220,6 +220,6 @@ t_unit_bound() {
 	# A hook of the VPN must not wait for the VPN.
 	unit_file 1 vpn.service "${ONESHOT[@]}" 'ExecStart=raftctl up demo'
 	at 1 'systemctl stop raft@demo vpn; systemctl start raft@demo'
-	! journal 1 | grep 'gave up' || fail "the hook has waited for its own unit"
+	is "$(matching 'gave up' journal 1)" "" "the hook has waited for its own unit"
 }
 t "up activates a unit that is bound to an inactive one" t_unit_bound 1
