@@ -14,9 +14,10 @@ static const struct {
 	const char *help;
 } commands[] = {
 	{ "run", sim_run_command,
-	  "run [--trace] [--html PAGE] [--seed N] [--window N] FILE...\n"
+	  "run [--strict] [--trace] [--html PAGE] [--seed N] [--window N] FILE...\n"
 	  "        run scenarios; ok FILE, or FILE:LINE: expected ..., got ...\n"
 	  "        --html PAGE: draw the run of one, for a browser\n"
+	  "        --strict: fail if a fault has no effect\n"
 	  "        --window N: with the newest N entries of each log in memory" },
 	{ "fuzz", sim_fuzz_command,
 	  "fuzz --seeds A..B [--jobs N] [--max-actions N] [--trace]\n"

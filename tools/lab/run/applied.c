@@ -135,6 +135,7 @@ static void propose_one(struct run *r, const struct scn_dir *d, u32 k)
 			       &out);
 	p->incarnation = r->node[d->id].incarnation;
 	p->serial = out.serial;
+	p->error = err;
 	if (err == -ETIMEDOUT || err == -EINTR || err == -ECANCELED)
 		p->outcome = SCN_UNKNOWN;
 	else if (err)

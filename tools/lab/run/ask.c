@@ -154,6 +154,7 @@ void run_ask_answer(struct run *r, struct run_prop *p)
 		p->outcome = SCN_UNKNOWN;
 	else
 		p->outcome = a->error ? SCN_FAILED : SCN_COMMITTED;
+	p->error = a->error;
 	if (a->error)
 		return;
 	p->index = a->index;

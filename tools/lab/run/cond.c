@@ -293,6 +293,9 @@ static bool prop_is(struct run *r, const struct scn_cond *c, char *got,
 				   scenario_compare(c->cmp, p->index, c->value),
 				   got, size, "index %llu",
 				   (unsigned long long)p->index);
+		if (c->error && p->outcome == SCN_FAILED)
+			return say(p->error == c->error, got, size, "%s",
+				   scenario_errno_name(p->error));
 		return say(scenario_compare(c->cmp, p->outcome, c->value), got,
 			   size, "%s", scenario_outcome_name(p->outcome));
 	}

@@ -86,6 +86,7 @@ struct run_node {
  * @serial: serial number at the origin, or 0 for other requests
  * @index: where it was applied, or the index that the caller was told; 0 if unknown
  * @outcome: last known outcome
+ * @error: the negative errno of its ioctl, or 0
  */
 struct run_prop {
 	const char *name;
@@ -96,6 +97,7 @@ struct run_prop {
 	u64 serial;
 	u64 index;
 	enum scn_outcome outcome;
+	int error;
 };
 
 /**

@@ -636,6 +636,21 @@ static void check_hint(const struct sim *s, const struct sim_node *n)
 			 n->id, (ull)n->st.window - 1, (ull)d->hs.commit);
 }
 
+/* The module wakes waiting programs and sends uevents only on RAFT_UP_STATE. */
+static void check_announced(const struct sim *s, const struct sim_node *n,
+			    const struct raft_status *old)
+{
+	const struct raft_status *st = &n->st;
+
+	if (s->up.flags & RAFT_UP_STATE || n->released)
+		return;
+	if (st->role != old->role || st->term != old->term || st->leader != old->leader ||
+	    st->failed != old->failed || st->member != old->member || st->joint != old->joint ||
+	    st->transferring != old->transferring || st->unproven != old->unproven ||
+	    st->lost != old->lost || st->alarm.kind != old->alarm.kind)
+		sim_fail(s, "node %u: its state changes without RAFT_UP_STATE", n->id);
+}
+
 /**
  * check_step() - check the invariants after a step of a node's core
  * @s: simulation
@@ -666,6 +681,7 @@ void check_step(const struct sim *s, const struct sim_node *n,
 	if (st->bare != n->seen->log.bare)
 		sim_fail(s, "node %u lacks commands from %llu, but its batches say %u",
 			 n->id, (ull)st->bare, n->seen->log.bare);
+	check_announced(s, n, old);
 	if (st->failed)
 		return;
 	check_hint(s, n);

@@ -232,6 +232,10 @@ static bool cond_prop(struct sim *s, const struct scn_cond *c, struct text *got)
 		add(got, "nothing of that name");
 		return false;
 	}
+	if (c->error && p->outcome == SCN_FAILED) {
+		add(got, "%s", scenario_errno_name(p->error));
+		return p->error == c->error;
+	}
 	if (c->type == SCN_COND_OUTCOME) {
 		add(got, "%s", scenario_outcome_name(p->outcome));
 		return scenario_compare(c->cmp, p->outcome, c->value);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * run.c - raft-sim run: a scenario drives a simulated cluster.
+ * run.c - a scenario drives a simulated cluster.
  *
  * Executes the directives that Documentation/internals/simulator.rst describes.
  */
@@ -653,8 +653,17 @@ static bool run_all(struct run *r)
 	return true;
 }
 
-static bool run_loaded(struct run *r, const char *file, const struct sim_how *how)
+/**
+ * sim_run_scenario() - run a scenario, and report a failure
+ * @scn: the scenario
+ * @how: how to run it
+ *
+ * Return: true if it passes.
+ */
+bool sim_run_scenario(const struct scenario *scn, const struct sim_how *how)
 {
+	struct run run = { .scn = scn, .seeded = how->seed }, *r = &run;
+	const char *file = scn->file;
 	struct sim_page *page = how->html ? sim_page_open(how->html, file) : NULL;
 	bool ok;
 
@@ -683,64 +692,21 @@ static bool run_loaded(struct run *r, const char *file, const struct sim_how *ho
 }
 
 /**
- * sim_run_file() - run one scenario
- * @file: path of the scenario
- * @how: how to run it
+ * sim_run_course() - run a scenario silently, to compare it with another run
+ * @scn: the scenario
+ * @how: its seed and window
  *
- * Return: 0 if the scenario passes, else 1.
+ * Return: the course of the run, whose hash is 0 if the scenario fails.
  */
-int sim_run_file(const char *file, const struct sim_how *how)
+struct sim_course sim_run_course(const struct scenario *scn, const struct sim_how *how)
 {
-	struct scenario scn;
-	struct run r = { .scn = &scn, .seeded = how->seed };
-	bool ok = false;
+	struct run r = { .scn = scn, .seeded = how->seed, .s = sim_new(how->seed ?: 1) };
+	struct sim_course course = { };
 
-	if (!scenario_load(&scn, file))
-		ok = run_loaded(&r, file, how);
-	else if (!how->quiet)
-		printf("%s\n", scn.error);
-	scenario_free(&scn);
-	if (ok && !how->quiet)
-		printf("ok %s\n", file);
-	return !ok;
-}
-
-/**
- * sim_run_command() - raft-sim run [--trace] [--html PAGE] [--seed N] [--window N] FILE...
- * @argc: number of words after "run"
- * @argv: the words
- *
- * Return: 0 if all scenarios pass, 1 if one does not, 2 for wrong usage.
- */
-int sim_run_command(int argc, char **argv)
-{
-	struct sim_how how = { .window = U64_MAX };
-	int i, bad = 0;
-
-	for (i = 0; i < argc && !strncmp(argv[i], "--", 2); i++) {
-		if (!strcmp(argv[i], "--trace"))
-			how.trace = true;
-		else if (!strcmp(argv[i], "--html") && i + 1 < argc)
-			how.html = argv[++i];
-		else if (!strcmp(argv[i], "--seed") && i + 1 < argc)
-			how.seed = strtoull(argv[++i], NULL, 0);
-		else if (!strcmp(argv[i], "--window") && i + 1 < argc)
-			how.window = strtoull(argv[++i], NULL, 0);
-		else
-			break;
-	}
-	if (i == argc || !strncmp(argv[i], "--", 2)) {
-		fprintf(stderr,
-			"usage: raft-sim run [--trace] [--html PAGE] [--seed N] [--window N] FILE...\n");
-		return 2;
-	}
-	if (how.html && i + 1 < argc) {
-		fprintf(stderr, "a page shows one run, but %d files are named\n", argc - i);
-		return 2;
-	}
-	for (; i < argc; i++) {
-		bad |= sim_run_file(argv[i], &how);
-		fflush(stdout);
-	}
-	return bad;
+	r.s->window = how->window;
+	r.s->course = &course;
+	if (!run_all(&r))
+		course.hash = 0;
+	sim_free(r.s);
+	return course;
 }

@@ -558,6 +558,7 @@ static const char *join(struct parse *p)
 
 static bool parse_line(struct parse *p, const char *line, size_t len)
 {
+	static const char mark[] = "# no effect: ";
 	struct scn_dir *d;
 	const char *word;
 	size_t i;
@@ -575,6 +576,7 @@ static bool parse_line(struct parse *p, const char *line, size_t len)
 	d = new_dir(p->s);
 	d->op = directives[i].op;
 	d->line = p->line;
+	d->no_effect = memmem(line, len, mark, sizeof(mark) - 1);
 	d->text = join(p);
 	return directives[i].parse(p, d) && parse_end(p);
 }

@@ -168,6 +168,7 @@ struct scn_terms {
  * @cmp: how the actual number, role or outcome compares with @value
  * @id: node
  * @value: number, enum raft_role or enum scn_outcome
+ * @error: the negative errno with which the request must have failed, or 0 for any
  * @ids: list of nodes
  * @terms: expected log
  * @text: NAME of a request, or a comma-separated list of applied commands
@@ -178,6 +179,7 @@ struct scn_cond {
 	enum scn_cmp cmp;
 	u32 id;
 	u64 value;
+	int error;
 	struct scn_ids ids;
 	struct scn_terms terms;
 	const char *text;
@@ -223,6 +225,7 @@ struct scn_net {
  * @text: the line, without comment, one blank between words
  * @id: node, or the sender of a rule, 0 if any
  * @id2: other end of a link, receiver of a rule (0: any), or transfer target (0: best successor)
+ * @no_effect: the line has a comment "# no effect: REASON", for raft-sim run --strict
  * @all: start: boot every stopped member
  * @one_way: link: only from @id to @id2
  * @up: link: restore the link instead of cutting it
@@ -253,6 +256,7 @@ struct scn_dir {
 	const char *text;
 	u32 id;
 	u32 id2;
+	bool no_effect;
 	bool all;
 	bool one_way;
 	bool up;
@@ -303,6 +307,7 @@ int scenario_parse(struct scenario *s, const char *file, const char *text);
 void scenario_free(struct scenario *s);
 
 bool scenario_compare(enum scn_cmp cmp, u64 actual, u64 wanted);
+const char *scenario_errno_name(int error);
 const char *scenario_outcome_name(enum scn_outcome outcome);
 
 const char *scenario_msg_word(u8 type);

@@ -219,8 +219,11 @@ static bool cond_name(struct parse *p, struct scn_cond *c, const char *word)
 	}
 	c->type = SCN_COND_OUTCOME;
 	compare(p, &c->cmp, false);
-	return choice(p, "an outcome", outcomes, ARRAY_SIZE(outcomes),
-		      &c->value);
+	if (!choice(p, "an outcome", outcomes, ARRAY_SIZE(outcomes), &c->value))
+		return false;
+	if (c->cmp == SCN_EQ && c->value == SCN_FAILED)
+		c->error = parse_errno(p);
+	return true;
 }
 
 /* The condition as written, for messages. */

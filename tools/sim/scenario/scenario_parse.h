@@ -94,4 +94,7 @@ bool parse_dir_net(struct parse *p, struct scn_dir *d);
 bool parse_dir_rule(struct parse *p, struct scn_dir *d);
 bool parse_dir_release(struct parse *p, struct scn_dir *d);
 
+/* scenario_error.c */
+int parse_errno(struct parse *p);
+
 #endif /* _SCENARIO_PARSE_H */

@@ -201,6 +201,12 @@ struct sim_prop {
 	int error;		/* error code from the core */
 };
 
+/* Two runs take the same course if their cores get the same events, and reach the same states. */
+struct sim_course {
+	u64 hash;		/* of all steps so far */
+	bool joint;		/* a node has been in a joint configuration */
+};
+
 /* The checker's own copy of a node's log; see check.c. */
 struct chk_log {
 	u64 *term;
@@ -496,6 +502,7 @@ struct sim {
 	u64 acked;		/* highest index acknowledged to any client */
 	struct sim_image *images;	/* one for each index that had a snapshot */
 	u32 n_images;
+	struct sim_course *course;	/* receives the course of this run, or NULL */
 	bool trace;		/* print the trace */
 	bool remember;		/* keep the last trace lines in @ring */
 	/* Records and reports: the checker writes only through these pointers. */

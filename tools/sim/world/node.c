@@ -240,6 +240,20 @@ static u64 unwritten_bytes(const struct sim_node *n)
 	return log->bytes[log->n - 1] - (durable ? log->bytes[durable - 1] : 0);
 }
 
+static void note_course(struct sim *s, const struct sim_node *n, const struct raft_event *ev)
+{
+	const u64 step[] = {
+		s->now, n->id, n->incarnation, ev->type, ev->space, s->up.flags,
+		s->up.n_msgs, n->st.term, n->st.last, n->st.commit, n->disk.hs.reach,
+		ev->type == RAFT_EV_MESSAGE ? sim_hash(ev->msg->from, ev->msg->seq) : 0,
+	};
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(step); i++)
+		s->course->hash = sim_hash(s->course->hash, step[i]);
+	s->course->joint |= check_joint(&n->seen->conf);
+}
+
 /**
  * sim_event() - step the core of a node with one event, and carry out the update
  * @s: simulation
@@ -266,6 +280,8 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		raft_step(n->r, ev, &s->up);
 		s->count->events++;
 		apply_update(s, n);
+		if (s->course)
+			note_course(s, n, ev);
 		evict(s, n);
 		if (s->failed[0])
 			return;
