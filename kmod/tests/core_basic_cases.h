@@ -372,6 +372,8 @@ static inline void case_absurd_messages(struct raft_case_env *env)
 	struct case_msg bad = { 0 };
 
 	bad.m.type = RAFT_MSG_VOTE;
+	/* Without this flag, loyalty to the leader would hide the checks. */
+	bad.m.flags = RAFT_MSG_TRANSFER;
 	bad.m.to = 2;
 	bad.m.from_inc = 1000;
 	bad.m.seq = 1000;
