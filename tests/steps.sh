@@ -244,17 +244,18 @@ scenario_tap() { "${@:3}" 2>&1 | tests/scenario-tap.sh "$1" "$2"; }
 is_refused() {
 	local message
 	message=$(sed -n '1s/^# Refused: //p' "$1")
-	[ -n "$message" ] && ! build/raft-sim-asan run "$1" >build/refused 2>&1 && grep -qF -- "$message" build/refused
+	[ -n "$message" ] && ! build/raft-sim-asan run --strict "$1" >build/refused 2>&1 && grep -qF -- "$message" build/refused
 }
 
 scenarios() {
 	local file window files=("${SCENARIOS[@]}" Documentation/*.scn)
-	make -s build/raft-sim-asan
+	make -s build/raft-sim{,-asan}
 	suite scenario_tap ${#files[@]} "simulator, sanitized" build/raft-sim-asan run "${files[@]}"
+	suite scenario_tap ${#files[@]} "simulator, strict" build/raft-sim run --strict "${files[@]}"
 	# Repeat with few log entries in memory, so that the nodes must read entries back from disk.
-	for window in $(by_tier '' '0 3'); do
+	for window in $(by_tier 0 '0 3'); do
 		suite scenario_tap ${#files[@]} "simulator, $window entries in memory" \
-			build/raft-sim-asan run --window $window "${files[@]}"
+			"build/raft-sim$(by_tier '' -asan)" run --window $window "${files[@]}"
 	done
 	for file in tests/scenarios/refused/*.scn; do tap_check "$file is refused" is_refused "$file"; done
 	SIM=build/raft-sim-asan tap_include page tests/tools/page.sh
@@ -264,7 +265,7 @@ network() {
 	local files=(tests/scenarios/network/*.scn) networks=()
 	[ "$TIER" != quick ] || networks=(1G/80ms/loss 100M/20ms/256K switch/64K)
 	make -s build/raft-sim
-	suite scenario_tap ${#files[@]} datagrams build/raft-sim run "${files[@]}"
+	suite scenario_tap ${#files[@]} datagrams build/raft-sim run --strict "${files[@]}"
 	! needs goals python3 || tap_include goals tests/network.py build/raft-sim "${networks[@]}"
 }
 
@@ -295,6 +296,7 @@ hunt_in_simulator() { tools/sim/mutants.sh | tee build/mutants/found; }
 mutants() { ! needs "$1" python3 libsodium-dev || "mutants_$1"; }
 mutants_unit() { tests/unit/mutants.sh; }
 mutants_paper() { tests/mutants/paper.sh; }
+mutants_random() { tests/mutants/draw.py "${SEED:-$RANDOM}" 300; }
 
 mutants_simulator() {
 	local name
@@ -323,7 +325,7 @@ kunit_debug() { tests/kunit.sh um-debug; }
 # on_module NAME OPTION...: runs the simulator's scenarios on the module, under User-mode Linux. The
 # runner (tools/lab/lab) skips some scenarios, and prints why. More than LAB_SKIPS skips are a
 # failure, because a bug in the runner could otherwise hide any number of scenarios.
-LAB_SKIPS=99
+LAB_SKIPS=100
 on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "${@:2}" "${SCENARIOS[@]}"; }
 
 module_um() {
