@@ -230,6 +230,30 @@ static void raft_result_test_leave(struct kunit *test)
 	done(rs);
 }
 
+/* More callers wait than one raft_result_close() wakes, so a worker wakes the rest. */
+static void raft_result_test_crowd(struct kunit *test)
+{
+	const int n = 200;
+	struct raft_wanted *w = kunit_kcalloc(test, n, sizeof(*w), GFP_KERNEL);
+	struct raft_results *rs = new_results(test);
+	int i, woken = 0;
+
+	KUNIT_ASSERT_NOT_NULL(test, w);
+	for (i = 0; i < n; i++) {
+		raft_result_prepare(&w[i]);
+		raft_result_want(rs, &w[i], i + 1, 0);
+	}
+	raft_result_close(rs);
+	while (flush_work(&rs->close))
+		;
+	for (i = 0; i < n; i++) {
+		woken += completion_done(&w[i].done);
+		raft_result_leave(rs, &w[i]);
+	}
+	KUNIT_EXPECT_EQ(test, woken, n);
+	done(rs);
+}
+
 static struct kunit_case raft_result_cases[] = {
 	KUNIT_CASE(raft_result_test_order),
 	KUNIT_CASE(raft_result_test_empty),
@@ -237,6 +261,7 @@ static struct kunit_case raft_result_cases[] = {
 	KUNIT_CASE(raft_result_test_many),
 	KUNIT_CASE(raft_result_test_bytes),
 	KUNIT_CASE(raft_result_test_leave),
+	KUNIT_CASE(raft_result_test_crowd),
 	{}
 };
 

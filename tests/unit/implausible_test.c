@@ -102,6 +102,9 @@ static void test_alarm_table(void)
 	repeated = node->up.flags & RAFT_UP_STATE;
 	raft_alarm_raise(node->r, &a);
 	ok(!repeated && node->r->step.state_changed, "only a changed alarm is announced again");
+	raft_alarm_end(node->r, raft_alarm_of(node->r, 10));
+	ok(!raft_alarm_of(node->r, 10) && raft_alarm_of(node->r, 11) &&
+	   raft_alarm_of(node->r, m.from), "the end of an alarm leaves the others");
 }
 
 static void valid_append(void)

@@ -264,6 +264,18 @@ static int do_barrier(char **argv)
 	return 0;
 }
 
+/* impatient GROUP COUNT: run barriers one after another; each must time out */
+static int do_impatient(char **argv)
+{
+	unsigned long n = strtoul(argv[1], NULL, 0);
+	int fd = attach(argv[0], O_RDONLY);
+	uint64_t index;
+
+	while (n--)
+		CHECK(raft_ioc_read(fd, 0, 1, &index) == -ETIMEDOUT);
+	return 0;
+}
+
 /* Build the command PREFIX-N, padded with dots to @size bytes.  Returns its length. */
 static size_t command_make(char *buf, const char *prefix, unsigned long n,
 			   size_t size)
@@ -755,6 +767,8 @@ static const struct {
 	{ "fence", 1, probe_fence },
 	{ "fit", 1, probe_fit },
 	{ "gate", 2, probe_gate },
+	{ "one-gate", 1, probe_one_gate },
+	{ "impatient", 2, do_impatient },
 	{ "slow-clock", 1, probe_slow_clock },
 };
 

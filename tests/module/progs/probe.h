@@ -17,6 +17,7 @@ int attach(const char *group, int flags);
 int probe_fence(char **argv);
 int probe_fit(char **argv);
 int probe_gate(char **argv);
+int probe_one_gate(char **argv);
 int probe_slow_clock(char **argv);
 
 #endif /* _PROBE_H */

@@ -112,3 +112,19 @@ int probe_fit(char **argv)
 	CHECK(!raft_ioc_fit(fd, RAFT_FIT_YES, 1) && becomes(fd, 0));
 	return 0;
 }
+
+/* one-gate GROUP: open a gate, and exit */
+int probe_one_gate(char **argv)
+{
+	struct raft_ioc_gate gate = {
+		.n_addresses = 1,
+		.addresses = { { AF_INET, 32, 1, { 10, 88, 0, 100 } } },
+	};
+	int fd = attach(argv[0], O_RDWR);
+	struct raft_ioc_status st;
+
+	CHECK(!raft_ioc_status(fd, &st, NULL));
+	gate.term = st.term;
+	CHECK(!raft_ioc_gate(fd, &gate));
+	return 0;
+}

@@ -77,6 +77,8 @@ story_spared() {
 	refused 1 'fence of a service is armed' ctl 1 down g
 	refused 1 'fence of a service is armed' ctl 1 resize "$RAFT_DIR/g.conf" 9M --force
 	refused 1 'fence of a service is armed' on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft; raftctl leave g --force"
+	refused 1 busy bash -c 'echo freeze >/sys/power/state'
+	klog_has 'stays awake while the fence is armed'
 	sleep 10
 	is "$(now_runs)" "$token 1" "the service after a refused stop"
 	ctl 1 transfer g 2 >/dev/null
@@ -104,6 +106,9 @@ story_spared() {
 	is "$(matching ' 1$' now_runs)$(output ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
 	ctl 1 down g
 	starts
+	kill_in_namespaces
+	raft_down g 2 3
+	raft_unload
 }
 
 story_alone() {
