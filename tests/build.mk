@@ -6,12 +6,15 @@ SANITIZE := -O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit
 $(call flavour,asan,$(CC) $(HOSTFLAGS) $(if $(wildcard $(B)/no-asan),-O1,$(SANITIZE)))
 # The tests of the log spend much of their time here.  ASan still checks the buffers.
 $(call objects,asan,tools/lib/env/crc32c.c): FILE_FLAGS := -O2 -fno-sanitize=undefined
+# Early inlining would hide calls from gcov.
+$(call flavour,coverage,$(CC) $(HOSTFLAGS) -O1 --coverage -fno-early-inlining)
 
 # In this order: a later file uses the lists of sources of an earlier one.
 -include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \
 	$(addprefix tests/,unit drill etcd library fuzz logwrites module released tools))
 
-.PHONY: check-host check check-full check-long check-installed style demo shell compile_commands.json
+.PHONY: check-host check check-full check-long check-installed coverage style demo shell \
+	compile_commands.json
 check-host:
 	@tests/check.sh --host
 check:
@@ -22,6 +25,8 @@ check-long:
 	@tests/check.sh --long
 check-installed:
 	@tests/module/installed.sh $(CASES)
+coverage:
+	@tests/coverage/run.sh
 style:
 	@tests/style.sh
 demo:
@@ -44,6 +49,7 @@ help::
 	@echo "As root, because they install Debian packages:"
 	@echo "make demo         a cluster in virtual machines; VMS=3: one for each node"
 	@echo "make shell        a running cluster to play with"
+	@echo "make coverage     the lines of the module that the tests run, in build/coverage"
 	@echo "make drill        a random operator on the module: SEEDS=1-100, WORKLOAD=log"
 	@echo "make latency      latency on simulated networks and disks; PEERS=1, ROWS='lan writers-2'"
 	@echo "make count        instructions for a commit, beside libraft and etcd"

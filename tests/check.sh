@@ -302,6 +302,7 @@ finish() {
 		echo "Skipped, and left to make check$([ "$tier" = host ] || echo -full): ${left_out[*]}."
 		skipped=$((skipped + ${#left_out[@]}))
 	fi
+	[[ $tier != quick || ${#only[@]} != 0 || -z $module_ran ]] || tests/module/plan.py left
 	printf '%s' "$notes" "$failures"
 	printf 'took %s s; logs are in %s\n' $SECONDS "$out"
 	[ ${#only[@]} != 0 ] || module_verdict

@@ -39,7 +39,7 @@ programs() {
 	local targets=(library libc-unit-tests build/{raft-sim,raft-sim-asan,standin.so,module-ticker})
 	! have libsodium-dev || targets+=(unit-tests)
 	! have "${ETCD_LIBRARIES[@]}" || targets+=(programs build/raft-etcd-solo)
-	! have "${ETCD_LIBRARIES[@]}" libclang-rt-dev || targets+=(fuzzers)
+	! have "${ETCD_LIBRARIES[@]}" libclang-rt-dev || [ "$TIER" = quick ] || targets+=(fuzzers)
 	! have python3 libsodium-dev || [ "$TIER" = quick ] || targets+=(unit-mutants build/raft-sim-mutants)
 	[ "$TIER" = quick ] || targets+=(build/{logwrites,logwrites-load,released/{disk,today.o,wrap}})
 	[ -z "${CHECK_GUESTS:-}" ] || targets+=(guest-programs)
@@ -193,7 +193,7 @@ etcd_servers() {
 	! needs operations prometheus || tap_include operations tests/etcd/operations.py "$1"
 }
 
-etcd_random() { ! needs "random requests" etcd-server || tests/etcd/same.sh --random "$(by_tier 1 10 200)"; }
+etcd_random() { ! needs "random requests" etcd-server || tests/etcd/same.sh --random "$(by_tier 10 10 200)"; }
 # shellcheck disable=SC2046
 etcd_import() { ! needs import etcd-server || tests/etcd/same.sh --import "$1" $(by_tier "copy guard" ''); }
 
@@ -226,7 +226,8 @@ formats() {
 		name=$(basename "$name" _fuzz.c)
 		fuzzer=build/fuzz/${name}_fuzz
 		case $name in etcd) runs=40000 ;; disk) runs=15000 ;; grpc) runs=3000 ;; *) runs=200000 ;; esac
-		until=$(by_tier "-seed=1 -runs=$((runs / 10))" "-seed=1 -runs=$runs" -max_total_time=600)
+		until="-seed=1 -runs=$runs"
+		[ "$TIER" != long ] || until=-max_total_time=600
 		[ "$TIER" = long ] || rm -rf "$fuzzer.work"
 		mkdir -p "$fuzzer.work"
 		# shellcheck disable=SC2086
@@ -331,9 +332,9 @@ on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "
 module_um() {
 	local some
 	if [ "$TIER" = quick ]; then
-		# Run every fifth scenario, since the simulator has already run them all. About a
+		# Run every tenth scenario, since the simulator has already run them all. About a
 		# sixth of the scenarios are skipped on the module.
-		mapfile -t some < <(printf '%s\n' "${SCENARIOS[@]}" | sed -n '1~5p')
+		mapfile -t some < <(printf '%s\n' "${SCENARIOS[@]}" | sed -n '1~10p')
 		suite scenario_tap $((${#some[@]} * 2 / 3)) module $lab/lab run "${some[@]}"
 	else
 		suite on_module module
@@ -411,7 +412,7 @@ preempt_rt() {
 
 histories() {
 	case ${1:-$TIER} in
-	quick) HISTORY_SECONDS=20 $suites/history.sh um t_register t_no_barrier ;;
+	quick) HISTORY_SECONDS=10 $suites/history.sh um t_register t_no_barrier ;;
 	log) $suites/history.sh stock ;;
 	address) $suites/history.sh um-sim t_address t_address_ungated ;;
 	long)

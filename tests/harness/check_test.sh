@@ -24,7 +24,7 @@ copy .ci/run tests/{check.sh,tap.sh,runner,released/versions.sh} tools/lab/lib.s
 cd "$tmp/tree" || exit 2
 sed -i -nE '/^(programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
 printf 'check:\n\t@tests/check.sh\n' >Makefile
-stand_in tests/module/plan.py 'echo some/one some/other'
+stand_in tests/module/plan.py '[ "$1" = left ] && echo 7 cases are left || echo some/one some/other'
 # Mock an ordinary user on Debian with two CPUs. QEMU is missing if NO_QEMU is set.
 stand_in bin/id 'echo 1000'
 stand_in bin/nproc 'echo 2'
@@ -38,15 +38,16 @@ check() { tests/check.sh "$@"; }
 steps() { stand_in tests/steps.sh "echo 1..1; $1"; }
 
 steps 'echo "ok - $1"'
-accepts "named steps and parts" check unit drill:3-4
+accepts "named steps and parts" check --full unit drill:9-16
 says '^3 passed, 0 failed, 0 skipped'
 rejects "a step that does not exist" 'no step is called unti' check unit unti
-rejects "a part that does not exist" 'its parts are: 1-2 3-4' check drill:5
+rejects "a part that does not exist" 'its parts are: 1-2' check drill:5
 steps 'echo "ok - $1"; [ "$1" != models ]'
 accepts "the quick tier, under .ci/run" bash .ci/run
 says 'left to make check-full: models'
 says '^The module was tested, '
-says '^7 passed, 0 failed, 1 skipped$'
+says '^7 cases are left'
+says '^6 passed, 0 failed, 1 skipped$'
 accepts "the host tier" check --host
 says '^The module was not tested'
 says '^2 passed'

@@ -43,8 +43,9 @@ rejects "the manual is no input of the drill" '' reads Documentation/index.rst '
 # Each line has an area (a set of files, see runner/records.sh), a script outside the area that
 # mentions a path in it, and the test steps that read the area through this script. A dash means
 # that no step has to declare the area. In that case the path appears only in a message, refers to a
-# release's own tree, or is covered by case_files_of.
+# release's own tree, is covered by case_files_of, or is in a script that no step runs.
 cat >"$tmp/readers" <<'END'
+cases tests/coverage/run.sh -
 cases tests/module/plan.py -
 cases tests/module/run.sh -
 cases tests/module/suites/nginx-guest.sh nginx
@@ -78,16 +79,22 @@ harness tests/module/suites/bench-hosts.sh bench-hosts
 released tests/module/mutants.sh module-mutants
 released tests/runbooks/run.sh runbooks
 released tools/bench/count.sh count
+scenarios tests/coverage/run.sh -
+scenarios tests/mutants/draw.py mutants
 scenarios tests/mutants/paper.sh mutants
 scenarios tests/released/run.sh released
 scenarios tests/scenarios/list.sh scenarios mutants module-um
 scenarios tests/tools/page.sh scenarios
 scenarios tools/sim/mutants.sh mutants
+suites tests/coverage/run.sh -
 suites tests/etcd/history.py -
 suites tests/module/mutants.sh module-mutants
 suites tests/released/upgrade-guest.sh upgrade
 tools tests/released/distinct.py old-tests
 tools tests/released/raftctl.sh old-tests
+unit tests/coverage/run.sh -
+unit tests/mutants/draw.py mutants
+unit tests/mutants/paper.sh mutants
 unit tests/unit/mutants.sh mutants
 END
 

@@ -42,6 +42,17 @@ echo bad >"$tmp/b.sh"
 rejects "lint: a sourced file turns bad" b.sh:bad linted 1
 rejects "lint: it stays bad" b.sh:bad linted 1
 
+is_empty() { [ -z "$("$@")" ]; }
+fails_in_pipeline() { false | cat; }
+accepts "output: a silent success" is_empty output true
+rejects "output: a silent failure" '' is_empty output fails_in_pipeline
+accepts "errors: only stdout" is_empty errors echo a
+rejects "errors: a message" '' is_empty errors sh -c 'echo a >&2'
+accepts "matching: another line" is_empty matching a echo b
+rejects "matching: such a line" '' is_empty matching a echo a
+rejects "matching: a silent failure" '' is_empty matching a false
+rejects "or_none: a missing file" '' or_none grep a "$tmp/missing"
+
 tap() { tests/scenario-tap.sh "$@" <"$tmp/lines"; }
 printf 'ok %s.scn\n' a b c >"$tmp/lines"
 accepts "scenario-tap.sh: all pass" tap 3

@@ -7,6 +7,7 @@
     plan.py files TIER MACHINE         a line for each file that has such cases
     plan.py named MACHINE [NAME...]    these functions, files or folders of cases/; default: all
     plan.py installed [NAME...]        a line for each, with the reason if installed.sh must skip it
+    plan.py left                       how many cases the quick tier leaves to the others
 
 MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU).
 A PART is a file or folder of cases/.
@@ -26,9 +27,9 @@ from typing import NamedTuple
 
 TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
-QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_down_wakes", "t_sigkill", "t_readers_share"}
+QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_down_wakes"}
 # It runs these although no mutant names them.
-QUICK_UM = {"t_window_live", "t_stress", "t_elect", "t_readme", "t_etcd", "t_total_c"}
+QUICK_UM = {"t_elect", "t_readme", "t_etcd", "t_total_c"}
 # These pass without fault hooks, but test more with them.
 OPTIONAL_HOOKS = {"t_gate", "t_lead_trouble"}
 
@@ -46,7 +47,7 @@ WHOLE_MACHINE = {
     "boots a systemd of its own": r"\bsystemd_boot\b",
     "needs the lab's disk": r"\bNVME\b",
 }
-SHARED = "lib shared alarms service holders address machines etcd units".split()
+SHARED = "lib shared alarms allocations service holders address machines etcd units".split()
 OPTIONAL_PROGRAMS = "raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs".split()
 
 
@@ -158,6 +159,13 @@ def planned(cases: list[Case], tier: str, machine: str) -> list[Case]:
     return [c for c in cases if machine in ("vm", c.clock())]
 
 
+def left_by_quick(cases: list[Case]) -> str:
+    left = set(cases).difference(*(quick(cases, machine) for machine in ("sim", "real", "vm")))
+    long = sum(case.declared == "long" for case in left)
+    return (f"Of the module's {len(cases)} cases, {len(left) - long} are left to make check-full, "
+            f"and {long} to make check-long.")
+
+
 def main() -> None:
     cases = all_cases()
     match sys.argv[1:]:
@@ -172,6 +180,9 @@ def main() -> None:
         case ["installed", *names]:
             for case in named(cases, "vm", {short_name(name) for name in names}):
                 print(case.name, reason_to_skip(case))
+            return
+        case ["left"]:
+            print(left_by_quick(cases))
             return
         case _:
             sys.exit(__doc__)

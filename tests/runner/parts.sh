@@ -19,13 +19,13 @@ by_tier() { case $TIER in quick) echo "$1" ;; full) echo "$2" ;; long) echo "${3
 parts_of() {
 	case $TIER:$1 in
 	*:tools) echo library commands raftctl keys watch lead documents install licences resize ;;
-	*:etcd) echo api servers import random "$(by_tier '' '' scale)" ;;
+	*:etcd) echo api servers import "$(by_tier '' random 'random scale')" ;;
 	*:released) by_tier "${RELEASED_VERSIONS[0]}" "${RELEASED_VERSIONS[*]}" ;;
 	*:upgrade) by_tier "${RELEASED_VERSIONS[0]} ${RELEASED_VERSIONS[-1]}" "${RELEASED_VERSIONS[*]}" ;;
 	*:old-tests) echo "${RELEASED_VERSIONS[*]}" ;;
 	*:build) by_tier '6.1 separate' '6.1 separate 6.12 newest oldest' ;;
-	*:drill) by_tier '1-2 3-4' '1-8 9-16 17-24 25-32' 1-200 ;;
-	*:mutants) echo simulator unit paper ;;
+	*:drill) by_tier 1-2 '1-8 9-16 17-24 25-32' 1-200 ;;
+	*:mutants) echo simulator unit paper "$(by_tier '' '' random)" ;;
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
 	*:containers) echo service podman ;;
@@ -34,7 +34,7 @@ parts_of() {
 	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;
 	quick:cases-sim) tests/module/plan.py files quick sim | cut -d/ -f1 | uniq ;;
-	quick:runbooks) echo reboot restore ;;
+	quick:runbooks) echo restore ;;
 	quick:*) ;;
 	*:runbooks) grep -ohP '^t ".*" t_\K\w+' tests/runbooks/*.sh ;;
 	*:cases-*) tests/module/plan.py files "$TIER" "${1#cases-}" ;;

@@ -97,6 +97,7 @@ part_develop() {
 	for target in check check-full check-long; do starts '^== deps +1 passed' $target; done
 	starts '^== simulator +[0-9]+ passed' check-host
 	starts '^ok' style
+	starts 'module with counters' coverage
 	starts 'raftctl is not installed|throwaway' check-installed </dev/null
 	starts 'counting in QEMU' count
 	starts 'counting in QEMU' profile

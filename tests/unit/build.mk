@@ -7,7 +7,7 @@ WAL_UNITS := wal wal_crash wal_read
 # These need libsodium.  The others need only libc.
 SODIUM_UNITS := backup key recover seal
 # These take many seconds under ASan.  The quick tier runs an optimised build, in unit-plain/.
-SLOW_UNITS := disk_sweep lincheck rank wal_crash
+SLOW_UNITS := disk disk_sweep lincheck rank wal_crash
 # These are built once more with the mutants, for mutants.sh.
 MUTANT_UNITS := core disk disk_sweep frag seal slot window wire $(WAL_UNITS)
 
@@ -36,7 +36,7 @@ $(WAL_STAND_INS):
 	@mkdir -p $(@D)
 	@echo '#include "kernel.h"' >$@
 $(foreach t,$(WAL_UNITS),$(eval UNIT_$t := $(WAL_SRC) $(CORE_SRC)))
-WAL_OBJECTS := $(foreach f,asan mutant plain,$(call objects,$f,$(sort $(WAL_SRC) $(call mutated,$(WAL_SRC))) \
+WAL_OBJECTS := $(foreach f,asan coverage mutant plain,$(call objects,$f,$(sort $(WAL_SRC) $(call mutated,$(WAL_SRC))) \
 	$(WAL_UNITS:%=tests/unit/%_test.c)))
 $(WAL_OBJECTS): | $(WAL_STAND_INS)
 $(WAL_OBJECTS): FILE_FLAGS := -I$(B)/unit/kernel -Itests/unit/kernel -Itests/unit -Ikmod/tests \
@@ -46,12 +46,14 @@ $(B)/obj/%_test.o: FILE_FLAGS := -Itests/unit -Ikmod/tests
 unit_src = tests/unit/$1_test.c $(or $(UNIT_$1),$(PLAIN_CORE_SRC))
 unit_libs = -pthread $(if $(filter $1,$(SODIUM_UNITS)),-lsodium)
 $(foreach t,$(UNITS),$(call program,unit/$t_test,asan,$(call unit_src,$t),$(call unit_libs,$t)))
-$(foreach t,$(SLOW_UNITS),$(call program,unit-plain/$t_test,plain,$(call unit_src,$t),-pthread))
+$(foreach f,plain coverage,$(foreach t,$(UNITS),\
+	$(call program,unit-$f/$t_test,$f,$(call unit_src,$t),$(call unit_libs,$t))))
 $(foreach t,$(MUTANT_UNITS),$(call mutant_program,unit-mutants/$t_test,mutant,\
 	$(call unit_src,$t) tests/unit/mutant.c,$(call unit_libs,$t)))
 
-.PHONY: unit-tests libc-unit-tests unit-mutants
+.PHONY: unit-tests libc-unit-tests unit-mutants unit-coverage
 libc-unit-tests: $(patsubst %,$(B)/unit/%_test,$(filter-out $(SODIUM_UNITS),$(UNITS)))
 unit-tests: $(UNITS:%=$(B)/unit/%_test)
 unit-tests libc-unit-tests: $(SLOW_UNITS:%=$(B)/unit-plain/%_test)
+unit-coverage: $(patsubst %,$(B)/unit-coverage/%_test,$(MUTANT_UNITS) frag_golden implausible key malformed)
 unit-mutants: $(MUTANT_UNITS:%=$(B)/unit-mutants/%_test)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deps.sh - installs the Debian packages needed for building and testing.
 #
-#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports languages ansible podman deb bench, or all
+#   deps.sh [-n] GROUP...     groups: build um vm cases check headers cross arm64 s390x ports languages ansible podman deb bench coverage, or all
 #   deps.sh -u                only renews apt's lists
 #
 # Installs only missing packages, and returns quickly if there are none. Never installs a
@@ -34,6 +34,7 @@ group() {
 	ports) echo musl-tools rpm cpio python3-pip ;;
 	languages) echo golang-go rustc default-jdk-headless nodejs ;;
 	ansible) echo ansible-core ;;
+	coverage) echo lcov libjson-xs-perl ;;
 	podman) echo podman crun ;;
 	deb) echo lintian mmdebstrap ;;
 	headers) echo linux-headers-amd64 ;;

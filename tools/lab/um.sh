@@ -45,6 +45,8 @@ cleanup() {
 	uml=$(cat "$ctl/um/pid" 2>/dev/null) || :
 	[ -z "$pid" ] || { kill "$pid" && wait "$pid"; } 2>/dev/null || :
 	[ -z "$uml" ] || kill -KILL -- "-$uml" 2>/dev/null || :
+	# The module of "make coverage" leaves its counters here.
+	[ -z "${RAFT_COVERAGE:-}" ] || find "$ctl" -name '*.gcda' -exec mv -t "$RAFT_COVERAGE" {} +
 	rm -rf "$ctl"
 }
 guest_control

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
-# The simulator, in three builds.  tests/released/build.mk adds those with a released core.
+# The simulator, in four builds.  tests/released/build.mk adds those with a released core.
 #   raft-sim          optimised, for random runs
 #   raft-sim-asan     with ASan and UBSan, for scenarios
+#   raft-sim-coverage with gcov counters, for make coverage
 #   raft-sim-mutants  with the mutants of tests/mutants
 
 SCENARIO_SRC := $(sort $(wildcard tools/sim/scenario/*.c))
@@ -14,6 +15,7 @@ $(call objects,plain,$(wildcard tools/sim/check/*.c)): FILE_FLAGS := -DOBSERVED=
 
 $(call program,raft-sim,plain,$(SIM_SRC))
 $(call program,raft-sim-asan,asan,$(SIM_SRC))
+$(call program,raft-sim-coverage,coverage,$(SIM_SRC))
 $(call mutant_program,raft-sim-mutants,mutant,$(SIM_SRC) tools/sim/mutant.c)
 
 .PHONY: sim sim-mutants
