@@ -38,7 +38,7 @@ def units(names: str) -> list[tuple[str, str]]:
 
 # Programs and their arguments. Those that catch the most for their cost come first.
 TESTS = [
-    *units("core malformed implausible wire frag frag_golden window slot seal key"),
+    *units("core malformed implausible peer_status wire frag frag_golden window slot seal key"),
     (SIM, "run $(tests/scenarios/list.sh)"),
     (SIM, "run --window 0 $(tests/scenarios/list.sh)"),
     (SIM, "run tests/scenarios/network/*.scn"),
@@ -60,7 +60,7 @@ class Mutant(NamedTuple):
         if self.file.startswith("kmod/format/disk"):
             return DISK_TESTS
         if self.file.startswith("kmod/core/"):
-            return [t for t in TESTS if re.search("sim|core|malformed|implausible", t[0])]
+            return [t for t in TESTS if re.search("sim|core|malformed|implausible|peer", t[0])]
         return TESTS
 
 

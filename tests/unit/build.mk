@@ -55,5 +55,6 @@ $(foreach t,$(MUTANT_UNITS),$(call mutant_program,unit-mutants/$t_test,mutant,\
 libc-unit-tests: $(patsubst %,$(B)/unit/%_test,$(filter-out $(SODIUM_UNITS),$(UNITS)))
 unit-tests: $(UNITS:%=$(B)/unit/%_test)
 unit-tests libc-unit-tests: $(SLOW_UNITS:%=$(B)/unit-plain/%_test)
-unit-coverage: $(patsubst %,$(B)/unit-coverage/%_test,$(MUTANT_UNITS) frag_golden implausible key malformed)
+unit-coverage: $(patsubst %,$(B)/unit-coverage/%_test,\
+	$(MUTANT_UNITS) frag_golden implausible key malformed peer_status)
 unit-mutants: $(MUTANT_UNITS:%=$(B)/unit-mutants/%_test)

@@ -139,6 +139,30 @@ static void test_append(void)
 	table_end();
 }
 
+static void valid_early_append(void)
+{
+	valid_append();
+	m.term = 1;
+	e[0].term = 1;
+	m.n_entries = 1;
+	m.prev_index = RAFT_REORDER_EXTENTS * RAFT_EXTENT_ENTRIES - 1;
+}
+
+static bool is_buffered(void)
+{
+	return step()->follower.reorder.last;
+}
+
+static void test_early_append(void)
+{
+	table_begin("an APPEND after a gap", valid_early_append, is_buffered);
+	REFUSES(m.prev_index++);
+	ACCEPTS(m.prev_index = 2);
+	REFUSES(m.n_entries = 0);
+	REFUSES(m.term++);
+	table_end();
+}
+
 static void valid_chunk(void)
 {
 	begin(RAFT_MSG_SNAPSHOT, 1, 2);
@@ -209,6 +233,27 @@ static void test_chunk_order(void)
 	table_end();
 }
 
+/* An installation marks the log as durable before the disk has replaced it. */
+static void test_held_ack(void)
+{
+	static u8 image[RAFT_SNAPSHOT_META];
+	static struct raft_image img = { .index = 9, .term = 1 };
+
+	valid_chunk();
+	node->disk_stalls = true;
+	case_propose(c, 1, 10);
+	case_settle(c);
+	img.conf = *raft_membership(node->r);
+	e->len = raft_image_encode(&img, image);
+	e->snapshot_bytes = e->len;
+	CASE_EXPECT(c, step()->outbox.n_held);
+	ev = (struct raft_event) {
+		.type = RAFT_EV_INSTALLED, .installed = { node->up.snapshot, image, e->len },
+	};
+	ok(step()->log.base == 9 && !node->up.n_msgs,
+	   "an installed snapshot is no proof that an earlier entry is on disk");
+}
+
 static void valid_heartbeat_reply(void)
 {
 	begin(RAFT_MSG_HEARTBEAT_RESP, 2, 1);
@@ -216,11 +261,17 @@ static void valid_heartbeat_reply(void)
 	m.durable_index = 1;
 	m.round = node->r->lead.round;
 	m.priority = 5;
+	m.vote_lease_ns = 5;
 }
 
 static bool priority_noted(void)
 {
 	return raft_peer_find(step(), 2)->priority == 5;
+}
+
+static bool timeout_noted(void)
+{
+	return raft_peer_find(step(), 2)->election_timeout == 5;
 }
 
 static void test_heartbeat_reply(void)
@@ -231,6 +282,11 @@ static void test_heartbeat_reply(void)
 	REFUSES(m.round++);
 	REFUSES(m.to_inc--);
 	REFUSES(m.flags = RAFT_MSG_REJECT);
+	table_end();
+
+	table_begin("a follower's timeout", valid_heartbeat_reply, timeout_noted);
+	REFUSES(m.seq = 1);
+	ACCEPTS(step(), m.seq++, m.vote_lease_ns = 0);
 	table_end();
 }
 
@@ -344,6 +400,64 @@ static void test_snapshot_reports(void)
 	table_end();
 }
 
+/* Node 2 has lost its log, and the leader has asked how much of the snapshot it has. */
+static void valid_snapshot_reply(void)
+{
+	valid_snapshot_report();
+	m = (struct raft_msg) {
+		.type = RAFT_MSG_SNAPSHOT_RESP, .from = 2, .to = 1, .from_inc = 102, .to_inc = 101,
+		.term = 1, .seq = 1000, .snapshot_index = 1, .snapshot_term = 1, .snapshot_id = 7,
+		.bytes_stored = 1, .bytes_received = ev.snapshot.total,
+	};
+	raft_progress_reset(node->r, raft_peer_find(step(), 2), 1);
+	ev = (struct raft_event) { .type = RAFT_EV_COMPACT, .index = 1 };
+	step();
+	ev = (struct raft_event) { .type = RAFT_EV_MESSAGE, .msg = &m };
+}
+
+static bool transfer_advances(void)
+{
+	return raft_peer_find(step(), 2)->snap.acked;
+}
+
+static void test_snapshot_reply(void)
+{
+	table_begin("a snapshot's reply", valid_snapshot_reply, transfer_advances);
+	REFUSES(m.snapshot_index++);
+	REFUSES(m.snapshot_term++);
+	REFUSES(m.snapshot_id++);
+	REFUSES(m.bytes_received++);
+	ACCEPTS(m.bytes_received = 1);
+	REFUSES(m.bytes_received = 0);
+	table_end();
+}
+
+/* Node 2 boots with a new log, and a candidate claims to have an entry. */
+static void valid_veto(void)
+{
+	const struct raft_hard_state hs = { };
+	struct raft_config cfg = case_config(2);
+
+	valid_prevote();
+	cfg.unproven = true;
+	raft_init(node->r, &cfg, c->now, 1, node->table, CASE_EXTENTS);
+	raft_start(node->r, &hs);
+}
+
+static bool is_veto(void)
+{
+	return raft_bootstrap_result(node->r, raft_peer_find(step(), 3)) == RAFT_POLL_VETO;
+}
+
+static void test_veto(void)
+{
+	table_begin("a veto against a new group", valid_veto, is_veto);
+	REFUSES(m.last_index = 0);
+	REFUSES(m.last_index = 0, m.to_inc = 0);
+	REFUSES(m.last_index = 0, step(), m.last_index = 1);
+	table_end();
+}
+
 static void valid_write_report(void)
 {
 	valid_ack();
@@ -371,13 +485,17 @@ int main(void)
 	test_ballot();
 	test_alarm_table();
 	test_append();
+	test_early_append();
 	test_chunk();
 	test_chunk_order();
+	test_held_ack();
 	test_heartbeat_reply();
 	test_ack();
 	test_forward();
 	test_proposal();
 	test_snapshot_reports();
+	test_snapshot_reply();
+	test_veto();
 	test_write_report();
 	return tap_done();
 }

@@ -3,6 +3,7 @@
  * malformed_test.c - the checks of settings and of stored data whose checksum is right. TAP.
  */
 #include "core/internal.h"
+#include "format/disk.h"
 #include "format/snapshot_head.h"
 #include "core_env.h"
 #include "table.h"
@@ -341,6 +342,51 @@ static void test_log(void)
 	table_end();
 }
 
+static struct raft_disk_scan scan;
+
+/* The log is damaged after entry 3, and went on to entry 9. All of it is of the stored term. */
+static void damaged_log(void)
+{
+	scan = (struct raft_disk_scan) {
+		.state = { .term = 5, .vote = 2 }, .tail = { .index = 3, .term = 5 },
+		.mends = true, .reach = 9, .reach_term = 5,
+	};
+}
+
+static struct raft_disk_state state_at_boot(void)
+{
+	struct raft_disk_state st;
+
+	raft_disk_boot(&scan, 1000, &st);
+	return st;
+}
+
+static bool vote_kept(void)
+{
+	return state_at_boot().vote == 2;
+}
+
+static bool reach_taken(void)
+{
+	return state_at_boot().reach == 9;
+}
+
+static void test_damaged_log(void)
+{
+	table_begin("the vote beside a damaged log", damaged_log, vote_kept);
+	REFUSES(scan.reach_term++);
+	REFUSES(scan.tail.term++);
+	table_end();
+
+	table_begin("the reach of a damaged log", damaged_log, reach_taken);
+	ACCEPTS(scan.state.reach = 8, scan.state.reach_term = 5);
+	REFUSES(scan.state.reach = 10, scan.state.reach_term = 5);
+	ACCEPTS(scan.state.reach = 10, scan.state.reach_term = 4);
+	REFUSES(scan.state.reach = 8, scan.state.reach_term = 6);
+	REFUSES(scan.state.reach = RAFT_REACH_NEW);
+	table_end();
+}
+
 static bool boots_as_removed(u32 id)
 {
 	struct raft_status st;
@@ -362,6 +408,7 @@ int main(void)
 	test_dropped_mark();
 	test_head();
 	test_log();
+	test_damaged_log();
 	ok(!boots_as_removed(2) && boots_as_removed(3) && !boots_as_removed(4),
 	   "at boot, only a former member counts as removed");
 	return tap_done();

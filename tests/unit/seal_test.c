@@ -182,6 +182,10 @@ static void test_order(void)
 	       !come(1, 4, 20 * RAFT_REPLAY_WINDOW) &&
 	       come(1, 4, 20 * RAFT_REPLAY_WINDOW + 1);
 	ok(good, "one that is too old to be known is refused");
+	good = true;
+	for (i = 0; i < RAFT_REPLAY_WINDOW; i++)
+		good &= come(1, 4, 30 * RAFT_REPLAY_WINDOW - i);
+	ok(good, "after a jump, the whole window is open");
 }
 
 static void test_boots(void)
