@@ -61,7 +61,7 @@ in_guest() {
 		[ -d "${file%-*}" ] || mkdir "${file%-*}"
 		mv "$file" "${file%-*}/${file##*-}"
 	done
-	compgen -G "$1/*/main.gcda" >/dev/null
+	compgen -G "$1/*/main.gcda" >/dev/null || { echo "the module has saved no counters"; return 1; }
 }
 
 # measure PART DIR
@@ -81,7 +81,8 @@ make -s guest-programs
 tests/coverage/module.sh "$out/module"
 sources=$(checksum Kbuild kmod uapi tests/coverage/{dump.h,module.sh} ! -path 'kmod/tests/*')
 failed=0 passed=()
-for part in ${*:-$(all_parts)}; do
+parts=${*:-$(all_parts)}
+for part in $parts; do
 	dir=$out/parts/${part/\//.} start=$SECONDS
 	# shellcheck disable=SC2046
 	inputs="$sources $(checksum $(tests_of "$part"))"

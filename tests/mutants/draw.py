@@ -44,7 +44,7 @@ TESTS = [
     (SIM, "run tests/scenarios/network/*.scn"),
     (SIM, "fuzz --seeds 1..200"),
 ]
-DISK_TESTS = units("wal wal_read disk disk_sweep wal_crash")
+DISK_TESTS = units("malformed wal wal_read disk disk_sweep wal_crash")
 
 
 class Mutant(NamedTuple):

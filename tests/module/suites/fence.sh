@@ -7,7 +7,7 @@ set -eu
 cd "$(dirname "$0")/../../.."
 . tests/module/service.sh
 . tests/tap.sh
-RAFT_KO=$(tools/lab/module.sh um --faults)
+RAFT_KO=${RAFT_KO:-$(tools/lab/module.sh um --faults)}
 export RAFT_KO
 
 lives() { [ "$rc" = 0 ]; }
