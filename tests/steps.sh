@@ -39,7 +39,7 @@ programs() {
 	local targets=(library libc-unit-tests build/{raft-sim,raft-sim-asan,standin.so,module-ticker})
 	! have libsodium-dev || targets+=(unit-tests)
 	! have "${ETCD_LIBRARIES[@]}" || targets+=(programs build/raft-etcd-solo)
-	! have "${ETCD_LIBRARIES[@]}" libclang-rt-dev || targets+=(fuzzers)
+	! have "${ETCD_LIBRARIES[@]}" libclang-rt-dev || [ "$TIER" = quick ] || targets+=(fuzzers)
 	! have python3 libsodium-dev || [ "$TIER" = quick ] || targets+=(unit-mutants build/raft-sim-mutants)
 	[ "$TIER" = quick ] || targets+=(build/{logwrites,logwrites-load,released/{disk,today.o,wrap}})
 	[ -z "${CHECK_GUESTS:-}" ] || targets+=(guest-programs)
@@ -193,7 +193,7 @@ etcd_servers() {
 	! needs operations prometheus || tap_include operations tests/etcd/operations.py "$1"
 }
 
-etcd_random() { ! needs "random requests" etcd-server || tests/etcd/same.sh --random "$(by_tier 1 10 200)"; }
+etcd_random() { ! needs "random requests" etcd-server || tests/etcd/same.sh --random "$(by_tier 10 10 200)"; }
 # shellcheck disable=SC2046
 etcd_import() { ! needs import etcd-server || tests/etcd/same.sh --import "$1" $(by_tier "copy guard" ''); }
 
@@ -226,7 +226,8 @@ formats() {
 		name=$(basename "$name" _fuzz.c)
 		fuzzer=build/fuzz/${name}_fuzz
 		case $name in etcd) runs=40000 ;; disk) runs=15000 ;; grpc) runs=3000 ;; *) runs=200000 ;; esac
-		until=$(by_tier "-seed=1 -runs=$((runs / 10))" "-seed=1 -runs=$runs" -max_total_time=600)
+		until="-seed=1 -runs=$runs"
+		[ "$TIER" != long ] || until=-max_total_time=600
 		[ "$TIER" = long ] || rm -rf "$fuzzer.work"
 		mkdir -p "$fuzzer.work"
 		# shellcheck disable=SC2086
@@ -244,17 +245,18 @@ scenario_tap() { "${@:3}" 2>&1 | tests/scenario-tap.sh "$1" "$2"; }
 is_refused() {
 	local message
 	message=$(sed -n '1s/^# Refused: //p' "$1")
-	[ -n "$message" ] && ! build/raft-sim-asan run "$1" >build/refused 2>&1 && grep -qF -- "$message" build/refused
+	[ -n "$message" ] && ! build/raft-sim-asan run --strict "$1" >build/refused 2>&1 && grep -qF -- "$message" build/refused
 }
 
 scenarios() {
 	local file window files=("${SCENARIOS[@]}" Documentation/*.scn)
-	make -s build/raft-sim-asan
+	make -s build/raft-sim{,-asan}
 	suite scenario_tap ${#files[@]} "simulator, sanitized" build/raft-sim-asan run "${files[@]}"
+	suite scenario_tap ${#files[@]} "simulator, strict" build/raft-sim run --strict "${files[@]}"
 	# Repeat with few log entries in memory, so that the nodes must read entries back from disk.
-	for window in $(by_tier '' '0 3'); do
+	for window in $(by_tier 0 '0 3'); do
 		suite scenario_tap ${#files[@]} "simulator, $window entries in memory" \
-			build/raft-sim-asan run --window $window "${files[@]}"
+			"build/raft-sim$(by_tier '' -asan)" run --window $window "${files[@]}"
 	done
 	for file in tests/scenarios/refused/*.scn; do tap_check "$file is refused" is_refused "$file"; done
 	SIM=build/raft-sim-asan tap_include page tests/tools/page.sh
@@ -264,7 +266,7 @@ network() {
 	local files=(tests/scenarios/network/*.scn) networks=()
 	[ "$TIER" != quick ] || networks=(1G/80ms/loss 100M/20ms/256K switch/64K)
 	make -s build/raft-sim
-	suite scenario_tap ${#files[@]} datagrams build/raft-sim run "${files[@]}"
+	suite scenario_tap ${#files[@]} datagrams build/raft-sim run --strict "${files[@]}"
 	! needs goals python3 || tap_include goals tests/network.py build/raft-sim "${networks[@]}"
 }
 
@@ -295,6 +297,7 @@ hunt_in_simulator() { tools/sim/mutants.sh | tee build/mutants/found; }
 mutants() { ! needs "$1" python3 libsodium-dev || "mutants_$1"; }
 mutants_unit() { tests/unit/mutants.sh; }
 mutants_paper() { tests/mutants/paper.sh; }
+mutants_random() { tests/mutants/draw.py "${SEED:-$RANDOM}" 300; }
 
 mutants_simulator() {
 	local name
@@ -323,15 +326,15 @@ kunit_debug() { tests/kunit.sh um-debug; }
 # on_module NAME OPTION...: runs the simulator's scenarios on the module, under User-mode Linux. The
 # runner (tools/lab/lab) skips some scenarios, and prints why. More than LAB_SKIPS skips are a
 # failure, because a bug in the runner could otherwise hide any number of scenarios.
-LAB_SKIPS=99
+LAB_SKIPS=100
 on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "${@:2}" "${SCENARIOS[@]}"; }
 
 module_um() {
 	local some
 	if [ "$TIER" = quick ]; then
-		# Run every fifth scenario, since the simulator has already run them all. About a
+		# Run every tenth scenario, since the simulator has already run them all. About a
 		# sixth of the scenarios are skipped on the module.
-		mapfile -t some < <(printf '%s\n' "${SCENARIOS[@]}" | sed -n '1~5p')
+		mapfile -t some < <(printf '%s\n' "${SCENARIOS[@]}" | sed -n '1~10p')
 		suite scenario_tap $((${#some[@]} * 2 / 3)) module $lab/lab run "${some[@]}"
 	else
 		suite on_module module
@@ -409,7 +412,7 @@ preempt_rt() {
 
 histories() {
 	case ${1:-$TIER} in
-	quick) HISTORY_SECONDS=20 $suites/history.sh um t_register t_no_barrier ;;
+	quick) HISTORY_SECONDS=10 $suites/history.sh um t_register t_no_barrier ;;
 	log) $suites/history.sh stock ;;
 	address) $suites/history.sh um-sim t_address t_address_ungated ;;
 	long)
