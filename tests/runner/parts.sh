@@ -34,7 +34,7 @@ parts_of() {
 	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;
 	quick:cases-sim) tests/module/plan.py files quick sim | cut -d/ -f1 | uniq ;;
-	quick:runbooks) echo restore ;;
+	quick:runbooks) echo reboot restore ;;
 	quick:*) ;;
 	*:runbooks) grep -ohP '^t ".*" t_\K\w+' tests/runbooks/*.sh ;;
 	*:cases-*) tests/module/plan.py files "$TIER" "${1#cases-}" ;;
