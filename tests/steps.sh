@@ -412,7 +412,7 @@ preempt_rt() {
 
 histories() {
 	case ${1:-$TIER} in
-	quick) HISTORY_SECONDS=10 $suites/history.sh um t_register t_no_barrier ;;
+	quick) HISTORY_SECONDS=20 $suites/history.sh um t_register t_no_barrier ;;
 	log) $suites/history.sh stock ;;
 	address) $suites/history.sh um-sim t_address t_address_ungated ;;
 	long)
