@@ -21,6 +21,9 @@ unpack() { git -C "$LAB/../.." archive "$@" | tar -x; }
 
 # Each recipe runs in the unpacked tree, and leaves its results in ../out.
 build_core() {
+	local window=kmod/transport/window.h
+	# In the simulator, today's transport drives this core's window, and needs room for its fields.
+	[ ! -e $window ] || grep -q saved_at $window || sed -i '/u64 send_at;/a u32 peak, saved; u64 saved_at;' $window
 	cp -r --parents kmod tools/lib ../out
 	find kmod -regex 'kmod/\(core\|transport\|format\)/.*\.c' | sort |
 		xargs gcc -std=gnu11 -O1 -g -ffunction-sections -Itools/lib{/env,} -Ikmod -r -o ../out/core.o
