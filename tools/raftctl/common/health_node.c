@@ -9,6 +9,8 @@
 
 typedef void (*rule_fn)(const struct ctl_watch *w, struct ctl_health *h);
 
+#define OR_RETENTION	", or RetainEntries if no state machine exists (it drops commands)"
+
 /* Return the remedy for the full log of @p, or of this node if @p is NULL. */
 const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
@@ -21,8 +23,8 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 		return "start its state machine for a snapshot, or use raftctl resize";
 	if (snap->st.retain_entries || snap->st.retain_bytes)
 		return p ? "raftctl resize there makes room" : "raftctl resize makes room";
-	return p ? "raftctl resize there makes room, or RetainEntries if no state machine exists (it drops commands)" :
-		   "raftctl resize makes room, or RetainEntries if no state machine exists (it drops commands)";
+	return p ? "raftctl resize there makes room" OR_RETENTION :
+		   "raftctl resize makes room" OR_RETENTION;
 }
 
 /*

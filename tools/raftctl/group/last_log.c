@@ -262,7 +262,8 @@ int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_
 		return CTL_FAILED;
 	}
 	if ((found == MISSING || found == LEFT_BEHIND) && ctl_place_is_of(&place, conf))
-		ctl_warn("%s: warning: at the start, a new log replaces %s, which %s", conf->name, place.log,
+		ctl_warn("%s: warning: at the start, a new log replaces %s, which %s",
+			 conf->name, place.log,
 			 found == MISSING ? "is missing or empty: is its file system mounted?" :
 					    "has entries: is Log right?");
 	return CTL_OK;
