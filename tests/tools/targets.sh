@@ -45,7 +45,7 @@ starts() {
 named_targets() {
 	{
 		make -s -C "$top" help | grep -oP '(^make |also: |-install, )\K[a-z][\w.-]*|check-\w+'
-		git -C "$top" grep -hoP '(`|^    |&& |[$#] )make \K[a-z][\w./-]*' '*README*' Documentation
+		git -C "$top" grep -hoP '(`|^    |&& |^ *\S*[$#] )make \K[a-z][\w./-]*' '*README*' Documentation
 	} | sort -u
 }
 
