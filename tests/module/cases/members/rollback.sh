@@ -3,18 +3,37 @@
 # rollback.sh - nodes that go back to a VM snapshot with memory, or are cloned from one.
 # machine: um
 #
-# Two starts from one copy of the files stand in for the snapshot. With a clock that is behind, both
-# get the same incarnation, and so issue the same serials.
+# Two starts from one copy of the files stand in for the snapshot. If the clock shows the same past
+# date at both starts, they get the same incarnation, and so issue the same serials.
 
 # shellcheck source=tests/module/machines.sh
 . "$TOP/tests/module/machines.sh"
 
-resume() { move_clock -100000; boot "$@"; move_clock 100000; }
+# raft_incarnation_at() counts the clock in steps of 65 us. A step begins at this date, and a start
+# reads the simulated clock in the middle of the next step.
+SNAPSHOT_DATE=$((1 << 30))
+
+boot_in_the_past() {
+	local now=$EPOCHSECONDS
+	date -s @$SNAPSHOT_DATE >/dev/null
+	boot "$1"
+	date -s "@$now" >/dev/null
+}
 save() {
 	local i
 	stop "$@"
-	for i; do cp -a "$TMP/node$i" "$TMP/saved$i"; done
-	resume "$@"
+	for i; do
+		cp -a "$TMP/node$i" "$TMP/saved$i"
+		boot_in_the_past "$i"
+		raft_get g "$i" incarnation >"$TMP/saved$i/incarnation"
+	done
+}
+resume() {
+	local i
+	for i; do
+		boot_in_the_past "$i"
+		is "$(raft_get g "$i" incarnation)" "$(<"$TMP/node$i/incarnation")" "the incarnation of machine $i"
+	done
 }
 put_back() { rm -rf "$TMP/node${2:-$1}"; cp -a "$TMP/saved$1" "$TMP/node${2:-$1}"; }
 # The peers' replay windows would hold the node's packets back for as long as it had run.
