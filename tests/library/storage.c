@@ -423,6 +423,25 @@ static void the_writeback_stream_acts_like_a_file(void)
 		      exercise(fdopen(memfd_create("plain", 0), "w+"), seed));
 }
 
+/* In a child, because the sanitizer would report the cookie that freopen() abandons. */
+static void the_writeback_stream_can_be_reopened(void)
+{
+	int fd = memfd_create("custom", 0), status;
+	char text[16] = "";
+
+	if (!fork()) {
+		FILE *file = rko_writeback_stream(fd);
+
+		fputs("header ", file);
+		CHECK(freopen(NULL, "a+b", file) && fileno(file) == fd);
+		fputs("state", file);
+		_exit(fclose(file));
+	}
+	CHECK(wait(&status) > 0 && !status);
+	CHECK(pread(fd, text, sizeof(text) - 1, 0) > 0 && !strcmp(text, "header state"));
+	close(fd);
+}
+
 static int save_wide(void *state, FILE *out)
 {
 	return fwprintf(out, L"%ld", ((struct sum *)state)->sum) < 0 ? -EIO : 0;
@@ -553,6 +572,7 @@ void test_storage(void)
 	RUN(a_bad_save_names_its_cause);
 	RUN(save_may_seek_after_overwriting);
 	RUN(the_writeback_stream_acts_like_a_file);
+	RUN(the_writeback_stream_can_be_reopened);
 	RUN(a_raw_save_may_write_wide_characters);
 	RUN(load_may_read_the_descriptor);
 	RUN(a_closed_stream_is_named);

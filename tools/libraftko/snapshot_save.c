@@ -40,7 +40,7 @@ FILE *rko_snapshot_file(const struct raftko *r)
 	if (fd < 0)
 		return NULL;
 	unlink(path);
-	/* Without a header, save may use putwc() or freopen(), which crash on a custom stream. */
+	/* Without a header, save may write wide characters, which a custom stream lacks. */
 	if (!(r->machine.flags & RAFTKO_SAVE_RAW) && rko_writeback_is_needed(fd))
 		file = rko_writeback_stream(fd);
 	else

@@ -7,8 +7,8 @@
  * stream keeps its dirty pages below the kernel's threshold. A smaller file is deleted before it
  * ever reaches the disk.
  *
- * The stream slows a large save, and lacks freopen() and wide characters. So it is used only for
- * disks that need it.
+ * The stream slows a large save, and lacks wide characters. So it is used only for disks that
+ * need it.
  */
 #include "internal.h"
 
@@ -154,6 +154,11 @@ FILE *rko_writeback_stream(int fd)
 	w->fd = fd;
 	/* A state machine may call fileno(). This field is part of glibc's ABI. */
 	file->_fileno = fd;
+	/*
+	 * glibc stores an invalid pointer here, on which freopen() would crash. With NULL,
+	 * freopen() turns the stream into an ordinary one, although it leaks the few bytes of @w.
+	 */
+	file->_wide_data = NULL;
 	return file;
 }
 
