@@ -41,7 +41,7 @@ struct raft_wal_ops {
  * @group_id: identity of the group
  * @node_id: this node
  * @create: format the file if its superblock and hard state are all zero
- * @wall_clock: ns since 1970; the new incarnation is max(@wall_clock, last incarnation + 1)
+ * @wall_clock: ns since 1970, from which raft_incarnation_at() derives the new incarnation
  * @initial: checksum of the initial members, or 0 if none are given.  A log with entries keeps its
  *	stored checksum
  * @memory: a damaged log may always be loaded if its entries fit into this entry cache
