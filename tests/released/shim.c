@@ -78,9 +78,8 @@ static bool is_released(const struct raft *r)
 void sim_released(struct raft *r, bool released)
 {
 	((u8 *)r)[mark_at()] = released;
-#if VERSION == VERSION_24B59C5
-	sim_released_is_24b59c5 = true;
-#endif
+	sim_released_is_24b59c5 = VERSION == VERSION_24B59C5;
+	sim_released_evicts_unapplied = VERSION >= VERSION_0AB13B68;
 }
 
 #if VERSION < VERSION_094D15E
@@ -120,6 +119,19 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_98E9E5E0(...)
 #else
 #define SINCE_98E9E5E0(...)	__VA_ARGS__
+#endif
+
+#if VERSION < VERSION_0AB13B68
+/* These cores evict only applied entries. */
+#define released_applied_entry	released_entry_at
+
+static u64 released_evictable(const struct raft *r)
+{
+	struct released_status st;
+
+	released_status(r, &st);
+	return min(st.applied, st.durable);
+}
 #endif
 
 #define COPY(field)	.field = from->field
@@ -394,21 +406,15 @@ const struct raft_entry *__wrap_raft_entry_at(const struct raft *r, u64 index)
 				__real_raft_entry_at(r, index);
 }
 
-/* The released cores evict only applied entries. */
 const struct raft_entry *__wrap_raft_applied_entry(const struct raft *r, u64 index)
 {
-	return is_released(r) ? __wrap_raft_entry_at(r, index) :
+	return is_released(r) ? (const void *)released_applied_entry(r, index) :
 				__real_raft_applied_entry(r, index);
 }
 
 u64 __wrap_raft_evictable(const struct raft *r)
 {
-	struct released_status st;
-
-	if (!is_released(r))
-		return __real_raft_evictable(r);
-	released_status(r, &st);
-	return min(st.applied, st.durable);
+	return is_released(r) ? released_evictable(r) : __real_raft_evictable(r);
 }
 
 bool __wrap_raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,

@@ -12,6 +12,7 @@
 #define MAX_UPTIME	20000000000ULL	/* maximum uptime when a node starts, ns */
 
 bool sim_released_is_24b59c5;
+bool sim_released_evicts_unapplied;
 
 /**
  * sim_node() - look up a node, and create it if necessary
@@ -593,7 +594,7 @@ static bool pass(struct sim *s, struct sim_node *n, u64 last)
 	bool lost = d->base > d->snap.of.index;
 	u64 first = n->applied + 1;
 
-	if (s->window == U64_MAX || (lost && n->released))
+	if (s->window == U64_MAX || (lost && !sim_evicts_unapplied(n)))
 		return true;
 	if (raft_log_pass(n->r, &d->hs, to))
 		return false;
