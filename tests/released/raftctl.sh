@@ -32,8 +32,10 @@ unpack() {
 
 # Before 0.3, the scripts printed no plan. Each gets one when it reaches its last line, which exits.
 with_plan() {
+	local wrapper=()
+	[[ $1 != */lead.sh ]] || wrapper=(tests/runner/private-cgroup.sh)
 	sed -i '$i echo "# the end"' "$1"
-	"$1" | awk '/^(not )?ok / { n++ } /^# the end$/ { print "1.." n; next } !/^1\.\./'
+	"${wrapper[@]}" "$1" | awk '/^(not )?ok / { n++ } /^# the end$/ { print "1.." n; next } !/^1\.\./'
 }
 
 on_host() {

@@ -12,11 +12,7 @@ if [ -z "${LEAD_MOUNTED:-}" ]; then
 	# shellcheck source=tests/runner/needs.sh
 	. "$(dirname "$0")/../runner/needs.sh"
 	needs_cgroups "raftctl lead" || tap_done
-	export LEAD_MOUNTED=1
-	# The kernel refuses to mount cgroup2 directly over itself, so a tmpfs goes between them.
-	# shellcheck disable=SC2016
-	exec unshare --mount sh -c 'mount -t tmpfs none /sys/fs/cgroup && mount -t cgroup2 none /sys/fs/cgroup &&
-		mount -t tmpfs none /run && exec "$0"' "$0"
+	exec "$(dirname "$0")/../runner/private-cgroup.sh" "$0"
 fi
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
