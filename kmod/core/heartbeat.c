@@ -8,8 +8,8 @@
  * RAFT_MSG_QUIET, when all of the following hold:
  *
  * - The peer has the whole log, and no operation is waiting for replies.
- * - The peer has answered a heartbeat sent within the last quarter of an election timeout. This
- *   leaves three quarters of the timeout for getting the next reply.
+ * - The peer has answered a heartbeat sent within the last quarter of the lease that it renewed.
+ *   This leaves three quarters of the lease for getting the next reply.
  * - The peer's last QUIET_STREAK required replies arrived in time. On a lossy link, every heartbeat
  *   therefore requires a reply.
  *
@@ -23,6 +23,8 @@
 
 #define HEARTBEAT_PHASE	618	/* thousandths of the interval; avoids the timer tick */
 #define QUIET_STREAK	8U	/* timely replies needed before any may be skipped */
+#define PER_TIMEOUT	10	/* heartbeats per election timeout, as by default */
+#define INTERVAL_MIN_NS	1000000
 
 /* Is a read, a commit, a transfer or a membership change waiting for replies? */
 static bool answers_awaited(const struct raft *r)
@@ -48,7 +50,7 @@ static bool lacks_nothing(const struct raft *r, const struct raft_peer *p)
 /* Return how long @p may stay quiet, counted from the sending of the last answered heartbeat. */
 static u64 answer_lasts(const struct raft *r, const struct raft_peer *p)
 {
-	return raft_lease_length(r, p->election_timeout) / 4;
+	return raft_lease_length(r, p->heartbeat.lease_timeout) / 4;
 }
 
 /*
@@ -102,6 +104,30 @@ bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const s
 }
 
 /*
+ * Return the heartbeat interval. The configured interval suits the leader's own election timeout.
+ * While the timeout is being changed, a voter's lease may rest on a shorter one, and then needs
+ * faster heartbeats.
+ *
+ * A reply renews a lease only within RAFT_ROUNDS rounds. So that one voter's timeout cannot void
+ * the replies of distant voters, the faster heartbeats use half of these rounds per round trip.
+ */
+static u64 heartbeat_interval(const struct raft *r)
+{
+	u64 timeout = r->cfg.election_timeout, least = INTERVAL_MIN_NS;
+	const struct raft_peer *p;
+
+	raft_for_each_peer(r, p) {
+		if (!p->heartbeat.lease_timeout || !raft_peer_votes(p) || !raft_peer_heard(r, p))
+			continue;
+		timeout = min(timeout, p->heartbeat.lease_timeout);
+		least = max(least, p->flow.window.path.smoothed / (RAFT_ROUNDS / 2));
+	}
+	if (timeout == r->cfg.election_timeout)
+		return r->cfg.heartbeat;
+	return min(r->cfg.heartbeat, max(div_u64(timeout, PER_TIMEOUT), least));
+}
+
+/*
  * Return the time of the next periodic heartbeat, at most one interval from now.
  *
  * Heartbeats are aligned to multiples of the interval, so that groups with the same interval share
@@ -110,10 +136,16 @@ bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const s
  */
 u64 raft_heartbeat_next(const struct raft *r)
 {
-	u64 interval = r->cfg.heartbeat;
+	u64 interval = heartbeat_interval(r);
 	u64 phase = div_u64(interval * HEARTBEAT_PHASE, 1000);
 
 	return div64_u64(r->now + interval - phase, interval) * interval + phase;
+}
+
+/* Bring the next heartbeat forward if the interval has become shorter. */
+void raft_heartbeat_reschedule(struct raft *r)
+{
+	r->lead.heartbeat_deadline = min(r->lead.heartbeat_deadline, raft_heartbeat_next(r));
 }
 
 /*

@@ -58,6 +58,9 @@ void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
 		return;
 	p->heartbeat.lease_until = max(p->heartbeat.lease_until,
 				       from + raft_lease_length(r, vote_lease_ns));
+	p->heartbeat.lease_timeout = min(vote_lease_ns, r->cfg.election_timeout);
+	if (vote_lease_ns < r->cfg.election_timeout)
+		raft_heartbeat_reschedule(r);
 }
 
 /*

@@ -169,6 +169,7 @@ struct raft_peer {
 		u64 acked_sent_at;
 		u32 streak;		/* Consecutive required replies that arrived in time. */
 		u64 lease_until;	/* The peer will not vote before this (lease clock). */
+		u64 lease_timeout;	/* The election timeout behind the last renewal, or 0. */
 	} heartbeat;
 	struct raft_link_quality quality;
 	struct {
@@ -234,6 +235,7 @@ bool raft_quorum_active(const struct raft *r);
 
 /* heartbeat.c */
 u64 raft_heartbeat_next(const struct raft *r);
+void raft_heartbeat_reschedule(struct raft *r);
 void raft_heartbeat_broadcast(struct raft *r);
 bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p);
 void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round);

@@ -46,6 +46,7 @@ void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 	p->heartbeat.asked_round = 0;
 	p->heartbeat.streak = 0;
 	p->heartbeat.lease_until = 0;
+	p->heartbeat.lease_timeout = 0;
 	memset(&p->read, 0, sizeof(p->read));
 	raft_progress_probe(r, p, next);
 }

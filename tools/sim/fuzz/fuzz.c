@@ -34,7 +34,8 @@ static const struct {
 	[SIM_STAY] = { "stay", 195, fuzz_stay },
 	[SIM_FULL] = { "full", 200, fuzz_full },
 	[SIM_LONG] = { "long", 5, fuzz_long },
-	[SIM_SLIPS] = { "slips", 50, fuzz_slips },
+	[SIM_SLIPS] = { "slips", 40, fuzz_slips },
+	[SIM_TIMEOUTS] = { "timeouts", 10, fuzz_timeouts },
 };
 
 struct options {
@@ -77,7 +78,7 @@ static struct sim *run_seed(u64 seed, const struct sim_life *life)
 
 	fuzz_begin(&f, seed, life);
 	modes[mode_of(seed, life)].run(&f, life->max_actions);
-	if (mode_of(seed, life) == SIM_SLIPS)
+	if (mode_of(seed, life) == SIM_SLIPS || mode_of(seed, life) == SIM_TIMEOUTS)
 		return f.s;
 	if (!f.s->failed[0])
 		fuzz_liveness(&f);
@@ -352,7 +353,7 @@ int sim_fuzz_command(int argc, char **argv)
 
 	if (!parse_options(argc, argv, &o)) {
 		fprintf(stderr,
-			"usage: raft-sim fuzz --seeds A..B [--mode life|uneven|stay|full|long|slips] [--jobs N] [--max-actions N]\n"
+			"usage: raft-sim fuzz --seeds A..B [--mode life|uneven|stay|full|long|slips|timeouts] [--jobs N] [--max-actions N]\n"
 			"                     [--keep-going] [--trace] [--history FILE] [--history-alone]\n"
 			"--history writes FILE.register and FILE.list, of one seed\n");
 		return 2;

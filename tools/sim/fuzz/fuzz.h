@@ -16,6 +16,7 @@ enum sim_mode {
 	SIM_FULL,
 	SIM_LONG,
 	SIM_SLIPS,
+	SIM_TIMEOUTS,
 	SIM_MODES
 };
 
@@ -133,6 +134,9 @@ void fuzz_stay(struct fuzz *f, u32 max);
 
 /* fuzz_slips.c */
 void fuzz_slips(struct fuzz *f, u32 max);
+
+/* fuzz_timeouts.c */
+void fuzz_timeouts(struct fuzz *f, u32 max);
 
 /* fuzz_long.c */
 void fuzz_long(struct fuzz *f, u32 max);

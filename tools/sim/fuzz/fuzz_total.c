@@ -17,7 +17,8 @@ struct total {
 };
 
 #define SLIPS		(1U << SIM_SLIPS)
-#define ALL		(~SLIPS)
+#define TIMEOUTS	(1U << SIM_TIMEOUTS)
+#define ALL		(~(SLIPS | TIMEOUTS))
 #define LIFE		(1U << SIM_LIFE | UNEVEN | FULL)
 #define LONG		(1U << SIM_LONG)
 #define UNEVEN		(1U << SIM_UNEVEN)
@@ -44,7 +45,7 @@ static const struct total totals[] = {
 	TOTAL("restarts", restarts, LIFE),
 	TOTAL("partitions", partitions, ALL),
 	TOTAL("pauses", pauses, ALL),
-	TOTAL("settings of one node", settings, UNEVEN),
+	TOTAL("settings of one node", settings, UNEVEN | TIMEOUTS),
 	TOTAL("without memory", poor, FULL),
 	TOTAL("proposals without room", full, FULL),
 	TOTAL("faults that stayed", stays, STAY),
