@@ -18,6 +18,7 @@
  *   late-applied MS          stall it after the next step that applies entries or a snapshot
  *   elect                    expire the election timeout now
  *   crash [torn]             halt without flushing; after that only "stop" works
+ *   rtnl MS                  hold the network lock for MS ms, as a busy driver does
  *   compact INDEX            drop the log up to INDEX
  *   snapshot-crash STEP      stop at this step of making a snapshot current: 1 before its
  *			      data is synced, 2 before its header is written, 3 before that is
@@ -26,8 +27,10 @@
  *			      disk faults, see raft_wal_fault()
  */
 #include <linux/debugfs.h>
+#include <linux/delay.h>
 #include <linux/kernel.h>
 #include <linux/module.h>
+#include <linux/rtnetlink.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
 #include <linux/string.h>
@@ -160,6 +163,18 @@ static int snapshot_crash(struct raft_group *g, const struct fault_line *l)
 	return 0;
 }
 
+static int hold_rtnl(const struct fault_line *l)
+{
+	u32 ms;
+
+	if (l->n != 1 || kstrtou32(l->arg[0], 10, &ms))
+		return -EINVAL;
+	rtnl_lock();
+	msleep(ms);
+	rtnl_unlock();
+	return 0;
+}
+
 /*
  * Inject a disk fault.  @g->wal stays valid, because raft_group_close() runs only after the debugfs
  * file is removed, and tests never write "crash" concurrently.
@@ -225,6 +240,8 @@ static int raft_fault_command(struct raft_group *g, char *line)
 		return compact(g, &l);
 	if (!strcmp(l.word, "snapshot-crash"))
 		return snapshot_crash(g, &l);
+	if (!strcmp(l.word, "rtnl"))
+		return hold_rtnl(&l);
 	if (is_disk(l.word))
 		return disk(g, &l);
 	return raft_thread_call(g->priv->wakeup.thread, run_line, &l);

@@ -122,6 +122,58 @@ story_alone() {
 	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence"
 }
 
+# The nodes share one network lock. So node 2 gets no address, which would block its keeper too.
+busy_driver() {
+	cluster g 3 "Keys=$TMP/key"
+	keep
+	( service_at 2 --stop 2s ) &
+	fenced
+	sleep 30
+	answers || fail "the address does not answer"
+	"$@"
+	echo rtnl 40000 >"$(hooks 1)" &
+	driver=$!
+	sleep 0.1
+}
+answers() { ns 3 busybox ping -qc 1 -W 1 ${ADDRESS%/*} >/dev/null; }
+released() { ctl 3 tail g --no-follow | grep -x "lead release line=$1"; }
+
+outlasts_driver() {
+	local claim=$token
+	moved
+	! answers || fail "node 1 answers beside its successor"
+	! released "$claim" || fail "the claim is released before the address is deleted"
+	kill -0 "$driver" || fail "the service has moved only after the driver was done"
+	wait "$driver"
+	kill -CONT "$keeper" || :
+	until_true released "$claim"
+	is "$(output ip -o addr show to ${ADDRESS%/*})" "" "the address on node 1"
+}
+
+story_rtnl_running() { busy_driver :; outlasts_driver; }
+story_rtnl_frozen() { busy_driver :; kill -STOP "$keeper"; outlasts_driver; }
+story_rtnl_killed() { busy_driver :; kill -KILL "$keeper"; outlasts_driver; }
+
+# The guard is frozen, so the keeper must disarm the fence. The program ignores SIGTERM.
+story_rtnl_stopped() {
+	busy_driver :
+	kill -STOP "$(guard_of "$keeper")"
+	kill -TERM "$keeper"
+	pkill -KILL -P "$keeper" -x sh
+	outlasts_driver
+}
+
+# Adds a process to the service that waits for a frozen file system, and so cannot be killed.
+hang_on_disk() {
+	truncate -s 8M $TMP/disk
+	mkfs.ext4 -q $TMP/disk
+	mount -m -o loop $TMP/disk /mnt/t
+	fsfreeze -f /mnt/t
+	(echo $BASHPID >"$(</run/raft/g.1.lead)/cgroup.procs"; exec touch /mnt/t/file) &
+}
+story_rtnl_unkillable() { busy_driver hang_on_disk; touch "$LAB_OUT/doomed"; sleep 35; }
+story_rtnl_ungated() { busy_driver :; touch "$LAB_OUT/doomed"; sleep 35; }
+
 story_cut() { three; doom; link down; sleep 20; }
 
 story_paused() { three; doom; echo pause >"$(hooks 1)"; sleep 20; }

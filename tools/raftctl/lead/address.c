@@ -10,7 +10,8 @@
  * prefix it could become the primary address of its subnet.  It would then be the source of the
  * machine's own packets, and deleting it would also delete the machine's own address.
  *
- * Runs in the keeper and in the guard.  It must never wait for anything but the kernel.
+ * Runs in the keeper and in the guard.  It must never wait for anything but the kernel, where a
+ * netlink call can block for as long as a driver holds the network lock (RTNL).
  */
 #include "keeper.h"
 
@@ -248,7 +249,7 @@ static int gate_install(struct lead *l)
 	const struct lead_address *a;
 	int ret;
 
-	if (!l->node.n_addresses || !(l->features & RAFT_FEATURE_GATE))
+	if (!l->node.n_addresses || !l->node.gated)
 		return CTL_OK;
 	lead_for_each_address(&l->node, a) {
 		struct raft_ioc_address *to = &gate.addresses[gate.n_addresses++];

@@ -3,7 +3,7 @@
  * fence.c - --fence: the kernel restarts the machine if keeper and guard both fail.
  *
  * The fence is armed between the claim and the start.  It must never be disarmed before the last
- * process and the last address are gone.
+ * process is gone, and each address is gone or behind the gate.
  */
 #include "keeper.h"
 

@@ -78,7 +78,8 @@ static int keeper_begin(struct lead *l, const char *group)
 	lead_log_release_orphan(l);
 	notify_open();
 	lead_process_init(l);
-	if (l->node.n_addresses && !(l->features & RAFT_FEATURE_GATE))
+	l->node.gated = l->features & RAFT_FEATURE_GATE;
+	if (l->node.n_addresses && !l->node.gated)
 		lead_tell("the loaded module has no gate: a failover takes the full wait");
 	return lead_link_open(l) ?: lead_process_guard(l) ?: lead_fit_open(l);
 }
