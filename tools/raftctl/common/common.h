@@ -195,6 +195,10 @@ bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 int ctl_stop_check(int fd, struct ctl_snapshot *snap, const char *remedy);
 
 /* programs.c */
+#define CTL_SAVED_SERVICE	RAFT_CONF_DIR "/%s.lead"
+/* A member has one of these flags while raftctl lead or a libraftko program runs there. */
+#define CTL_REPORTS_FITNESS	(RAFT_PEER_FIT | RAFT_PEER_UNFIT)
+bool ctl_any_reports_fitness(const struct ctl_snapshot *snap);
 void ctl_programs_print(FILE *out, const char *group);
 void ctl_unnamed_print(FILE *out, const struct raft_ioc_status *st);
 void ctl_unnamed_warn(int fd);

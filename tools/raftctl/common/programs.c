@@ -98,6 +98,14 @@ static void programs_print(FILE *out, const char *group, bool only_unnamed, cons
 	closedir(proc);
 }
 
+bool ctl_any_reports_fitness(const struct ctl_snapshot *snap)
+{
+	for (unsigned int i = 0; i < snap->st.n_peers; i++)
+		if (snap->peers[i].flags & CTL_REPORTS_FITNESS)
+			return true;
+	return false;
+}
+
 void ctl_programs_print(FILE *out, const char *group)
 {
 	programs_print(out, group, false, "  ");

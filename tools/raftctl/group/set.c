@@ -101,6 +101,20 @@ static void retention_tell(int fd, const char *group)
 		ctl_warn("%s: warning: retention: %s", snap.st.name, ctl_retention_note(&snap));
 }
 
+/* A machine without the service warns too, because the holder's lease may need its replies. */
+static void check_quorum_warn(int fd, const char *group)
+{
+	struct ctl_snapshot snap;
+	char saved[PATH_MAX];
+
+	if (ctl_snapshot(fd, group, &snap) || !(snap.st.start_flags & RAFT_START_NO_CHECK_QUORUM))
+		return;
+	snprintf(saved, sizeof(saved), CTL_SAVED_SERVICE, snap.st.name);
+	if (ctl_any_reports_fitness(&snap) || !access(saved, F_OK))
+		ctl_warn("%s: warning: CheckQuorum = off ends the leader's lease, and so any service of raftctl lead: if the group has a service, turn it on again",
+			 snap.st.name);
+}
+
 /* @ring is used only if @mask has RAFT_SET_KEYS. */
 static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 			uint32_t mask, const struct raft_keyring *ring)
@@ -126,6 +140,8 @@ static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 	ctl_changed();
 	if (mask & RETENTION)
 		retention_tell(fd, group);
+	if (mask & RAFT_SET_CHECK_QUORUM)
+		check_quorum_warn(fd, group);
 	return CTL_OK;
 }
 

@@ -24,7 +24,7 @@ const char *lead_saved_path(const char *name)
 {
 	static char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), RAFT_CONF_DIR "/%s.lead", name);
+	snprintf(path, sizeof(path), CTL_SAVED_SERVICE, name);
 	return path;
 }
 

@@ -16,6 +16,10 @@ struct verdict {
 	const char *reason;	/* NULL if the service runs */
 };
 
+/* The reasons that other functions test for. */
+static const char no_lease[] = "this node leads, but has no lease";
+static const char lease_off[] = LEAD_NO_CHECK_QUORUM;
+
 /*
  * Recover a compacted claim, or a report that did not fit into a full log.  The holder has both in
  * its record file.  Other nodes can derive the claim from a report that is still in the log.
@@ -123,6 +127,7 @@ static struct verdict judge_service(struct lead *l)
 	};
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, st->leader);
+	const char *setting = lead_lease_is_off(&l->node.snap) ? lease_off : NULL;
 	bool leads = st->role == RAFT_ROLE_LEADER;
 
 	recall_claim(l);
@@ -131,7 +136,7 @@ static struct verdict judge_service(struct lead *l)
 	if (!leader || (!leads && !ctl_heard(&l->node.snap, leader)))
 		return (struct verdict) { "unknown", "this node hears no leader" };
 	if (leads && !lead_has_lease(&l->node.snap))
-		return (struct verdict) { "unknown", "this node leads, but has no lease" };
+		return (struct verdict) { "unknown", setting ?: no_lease };
 	if (is_full_alone(l, leader) && !holds_claim(l, leader))
 		return (struct verdict) { "unknown", "this node's log is full: ask the leader" };
 	if (lacks_room(l, leader))
@@ -139,7 +144,9 @@ static struct verdict judge_service(struct lead *l)
 	if (lead_log_term_compacted(l))
 		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
 	if (!lead_log_leader_attended(l))
-		return (struct verdict) { "nowhere", "no raftctl lead is working on the leader" };
+		return (struct verdict) {
+			"nowhere", setting ?: "no raftctl lead is working on the leader"
+		};
 	if (lead_log_current(l) && (l->log.report.stopping || st->transferring))
 		return (struct verdict) {
 			"stopping",
@@ -207,13 +214,17 @@ static void print_text(const struct lead *l, struct verdict v)
 		       fence_armed(log) ? ", fence armed" : "");
 	else
 		puts("unknown: the log has no claim");
+	fflush(stdout);
+	if (v.reason != lease_off && lead_lease_is_off(&l->node.snap))
+		ctl_warn("%s: warning: %s", l->node.snap.st.name, lease_off);
 	if (!v.reason)
 		return;
-	fflush(stdout);
 	ctl_warn("%s: %s", l->node.snap.st.name, v.reason);
 	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++)
 		fprintf(stderr, "  node %u: %s%s\n", p->id, fitness_name(p),
 			p->id == l->node.snap.st.leader ? ", leader" : "");
+	if (v.reason == no_lease)
+		fputs("  the other voters do not answer, or have CheckQuorum off\n", stderr);
 }
 
 /* Returns CTL_OK only if the service is up on a fit node. */

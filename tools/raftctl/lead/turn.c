@@ -226,6 +226,8 @@ static const char *find_obstacle(const struct lead *l, int read_error)
 {
 	if (read_error)
 		return "the log cannot be read";
+	if (lead_lease_is_off(&l->node.snap))
+		return LEAD_NO_CHECK_QUORUM;
 	return l->node.guard.pid ? NULL : "no guard can be started";
 }
 
