@@ -233,6 +233,18 @@ int raft_ioc_session(int fd, uint32_t timeout_ms, uint64_t *client)
 	return ret;
 }
 
+/* Wait until the local state machine has applied @index.  Returns 0 or a negative errno. */
+int raft_ioc_progress(int fd, uint64_t index, uint32_t timeout_ms)
+{
+	struct raft_ioc_progress arg = {
+		.size = sizeof(arg),
+		.timeout_ms = timeout_ms,
+		.index = index,
+	};
+
+	return call(fd, RAFT_IOC_PROGRESS, &arg);
+}
+
 /**
  * raft_ioc_applied() - report the progress of the local state machine
  * @fd: the device, attached, open for writing

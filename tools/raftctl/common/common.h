@@ -160,6 +160,8 @@ bool ctl_systemd_runs(void);
 bool ctl_systemctl_unit(const char *name, const char *verb, const char *unit, const char *option);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
 bool ctl_unit_is_enabled(const char *name);
+bool ctl_etcd_is_enabled(const char *name);
+const char *ctl_program_inactive(const char *name);
 bool ctl_backup_timer_is_enabled(const char *name);
 bool ctl_unit_is_starting(const char *name, unsigned int limit_s);
 void ctl_unit_start(const char *name);
@@ -192,6 +194,7 @@ uint64_t ctl_follows_age(const struct raft_ioc_peer *leader);
 bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size);
 bool ctl_failed_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
+bool ctl_has_standby(const struct ctl_snapshot *snap, uint32_t id);
 int ctl_stop_check(int fd, struct ctl_snapshot *snap, const char *remedy);
 
 /* programs.c */

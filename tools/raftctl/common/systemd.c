@@ -191,6 +191,29 @@ bool ctl_backup_timer_is_enabled(const char *name)
 	return is_enabled("raft-backup", name, "timer");
 }
 
+bool ctl_etcd_is_enabled(const char *name)
+{
+	return is_enabled("raft-etcd", name, "service");
+}
+
+/* A user who cannot reach systemd gets no answer, which says nothing against the unit. */
+static bool is_enabled_but_inactive(const char *prefix, const char *name)
+{
+	char unit[NAME_MAX], text[CTL_SYSTEMCTL_TEXT];
+	const char *show[4] = { "show", unit_name(prefix, name, unit), "--property=ActiveState" };
+
+	return is_enabled(prefix, name, "service") && *output_within(show, CTL_ADVICE_S, text) &&
+	       !strstr(text, "=active") && !strstr(text, "=reloading");
+}
+
+/* Return the prefix of a program's unit that is enabled but does not run, or NULL. */
+const char *ctl_program_inactive(const char *name)
+{
+	if (is_enabled_but_inactive("raft-lead", name))
+		return "raft-lead";
+	return is_enabled_but_inactive("raft-etcd", name) ? "raft-etcd" : NULL;
+}
+
 /* Return the units that these @properties of raft@NAME list, separated by spaces. */
 static char *units_list(const char *name, const char *properties, char text[CTL_SYSTEMCTL_TEXT])
 {

@@ -251,3 +251,15 @@ bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size)
 			 plural, m.needed, st->state & RAFT_STATUS_JOINT ? " (joint)" : "");
 	return true;
 }
+
+/* Is a voter other than node @id fit to serve?  A witness is not, because it never leads. */
+bool ctl_has_standby(const struct ctl_snapshot *snap, uint32_t id)
+{
+	const struct raft_ioc_peer *p;
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
+		if (p->id != id && p->flags & RAFT_PEER_FIT && votes(p, false) &&
+		    !(p->flags & RAFT_MEMBER_WITNESS))
+			return true;
+	return false;
+}

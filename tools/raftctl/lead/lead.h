@@ -16,6 +16,9 @@ extern const struct ctl_command ctl_lead_command;
  * struct ctl_service - the service that "raftctl lead" runs in a group
  * @exists: a service is saved on this node, or a keeper has run here since the boot
  * @owns_log: the log has only the keepers' commands, so the kernel will compact it
+ * @is_foreign_log: the log has other commands, and shows that no keeper runs on the leader
+ * @has_command: the service is a program
+ * @lacks_claim: this standby cannot judge the service, only because its log has dropped the claim
  * @running: "raftctl lead --status" would succeed
  * @fit: this node is fit to run the service
  * @conflict: a machine other than the holder answers for an address
@@ -24,6 +27,9 @@ extern const struct ctl_command ctl_lead_command;
 struct ctl_service {
 	bool exists;
 	bool owns_log;
+	bool is_foreign_log;
+	bool has_command;
+	bool lacks_claim;
 	uint32_t running;
 	uint32_t fit;
 	uint32_t conflict;
@@ -40,5 +46,6 @@ bool ctl_address_floats(const struct raft_ioc_member *m, const char *interface);
 
 /* status.c */
 void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service);
+void ctl_service_inspect(const struct ctl_snapshot *snap, struct ctl_service *service);
 
 #endif /* _RAFTCTL_LEAD_H */

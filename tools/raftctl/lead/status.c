@@ -18,6 +18,7 @@ struct verdict {
 
 /* The reasons that other functions test for. */
 static const char no_lease[] = "this node leads, but has no lease";
+static const char compacted[] = "the log was compacted: ask the leader";
 static const char lease_off[] = LEAD_NO_CHECK_QUORUM;
 
 /*
@@ -142,7 +143,7 @@ static struct verdict judge_service(struct lead *l)
 	if (lacks_room(l, leader))
 		return (struct verdict) { "nowhere", "the log is full: " LEAD_RETENTION_ADVICE };
 	if (lead_log_term_compacted(l))
-		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
+		return (struct verdict) { "unknown", compacted };
 	if (!lead_log_leader_attended(l))
 		return (struct verdict) {
 			"nowhere", setting ?: "no raftctl lead is working on the leader"
@@ -201,6 +202,13 @@ static void print_json(const struct lead *l, struct verdict v)
 	raft_json_end(&j);
 }
 
+/* Old keepers and modules report no fitness. */
+static bool lacks_standby(const struct lead *l)
+{
+	return l->log.reports && l->features & RAFT_FEATURE_FIT &&
+	       !ctl_has_standby(&l->node.snap, l->node.snap.st.leader);
+}
+
 /* Scripts parse the one line on stdout, so the explanation goes to stderr. */
 static void print_text(const struct lead *l, struct verdict v)
 {
@@ -217,9 +225,11 @@ static void print_text(const struct lead *l, struct verdict v)
 	fflush(stdout);
 	if (v.reason != lease_off && lead_lease_is_off(&l->node.snap))
 		ctl_warn("%s: warning: %s", l->node.snap.st.name, lease_off);
-	if (!v.reason)
+	if (!v.reason && !lacks_standby(l))
 		return;
-	ctl_warn("%s: %s", l->node.snap.st.name, v.reason);
+	ctl_warn("%s: %s", l->node.snap.st.name,
+		 v.reason ?: "warning: no other node is fit to take the service over");
+	fprintf(stderr, "  state: %s\n", v.state);
 	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++)
 		fprintf(stderr, "  node %u: %s%s\n", p->id, fitness_name(p),
 			p->id == l->node.snap.st.leader ? ", leader" : "");
@@ -249,24 +259,49 @@ int lead_status(struct lead *l, const char *group, bool json)
 	return v.reason ? CTL_FAILED : CTL_OK;
 }
 
+static void service_read(const struct ctl_snapshot *snap, struct ctl_service *service)
+{
+	struct lead l = { .node.snap = *snap, .log.fd = -1 };
+	const struct lead_log *log = &l.log;
+
+	if (!lead_log_open(&l, snap->st.name)) {
+		struct verdict v = judge_service(&l);
+
+		service->running = !v.reason;
+		service->lacks_claim = v.reason == compacted && snap->st.role != RAFT_ROLE_LEADER;
+	}
+	service->conflict = lead_log_current(&l) && *log->report.conflict;
+	service->owns_log = (log->claim || snap->st.snapshot) && !log->foreign &&
+			    l.features & RAFT_FEATURE_FIT_RANK;
+	service->is_foreign_log = log->foreign && !log->claim && !log->present &&
+				  !lead_log_term_compacted(&l);
+	service->has_command = l.record.traits.parts & LEAD_PART_COMMAND;
+	free(log->buf);
+	close(log->fd);
+}
+
 /* Fill in the metrics of a group's service.  The log is read only if this node has a service. */
 void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service)
 {
 	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
-	struct lead l = { .node.snap = *snap };
+	struct lead_record record = { };
 
 	*service = (struct ctl_service) {
-		.exists = lead_record_read(&snap->st, &l.record) ||
+		.exists = lead_record_read(&snap->st, &record) ||
 			  !access(lead_saved_path(snap->st.name), F_OK),
 	};
 	if (!service->exists)
 		return;
-	service->starts = l.record.starts;
+	service->starts = record.starts;
 	service->fit = self && self->flags & RAFT_PEER_FIT;
-	service->running = !lead_log_open(&l, snap->st.name) && !judge_service(&l).reason;
-	service->conflict = lead_log_current(&l) && *l.log.report.conflict;
-	service->owns_log = (l.log.claim || snap->st.snapshot) && !l.log.foreign &&
-			    l.features & RAFT_FEATURE_FIT_RANK;
-	free(l.log.buf);
-	close(l.log.fd);
+	service_read(snap, service);
+}
+
+/* Like ctl_service_look(), but also read the log if only other members may have a service. */
+void ctl_service_inspect(const struct ctl_snapshot *snap, struct ctl_service *service)
+{
+	ctl_service_look(snap, service);
+	if (!service->exists && ctl_any_reports_fitness(snap) &&
+	    !(snap->st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE))
+		service_read(snap, service);
 }

@@ -27,6 +27,35 @@ bool ctl_path(const struct raft_ioc_peer *p, char buf[CTL_PATH_LEN]);
 /* others.c */
 int ctl_others(const struct ctl_snapshot *snap, bool json);
 
+/* serving.c */
+#define CTL_SERVING_HERE	0x1	/* --programs */
+#define CTL_SERVING_ELSEWHERE	0x2	/* --may-stop */
+
+/**
+ * struct ctl_serving - a check of a group's programs; the fields from @cause on are its results
+ * @wanted: CTL_SERVING_*
+ * @fd: the device, attached
+ * @index: the index of a read barrier, which a state machine must have applied
+ * @cause: why the check fails; its word is NULL if the check passes
+ * @is_final: waiting will not remove @cause
+ * @lacks_program: only other members have a program
+ * @trusts_leader: the leader's fitness stands in for a claim that the log has dropped
+ * @is_untried: the service's program would move to a standby, which cannot check it in advance
+ */
+struct ctl_serving {
+	unsigned int wanted;
+	int fd;
+	uint64_t index;
+	struct ctl_health cause;
+	bool is_final;
+	bool lacks_program;
+	bool trusts_leader;
+	bool is_untried;
+};
+
+bool ctl_serving_judge(const struct ctl_snapshot *snap, struct ctl_serving *s);
+void ctl_serving_warn(const char *name, const struct ctl_serving *s);
+
 /* terminal.c */
 enum ctl_style {
 	CTL_PLAIN,

@@ -1,0 +1,159 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154,SC2119 # $leader is set by cluster
+# programs.sh - raftctl health --programs and --may-stop. tests/runbooks runs them under systemd.
+# machine: um
+
+# shellcheck source=tests/module/holders.sh
+. "$TOP/tests/module/holders.sh"
+# shellcheck source=tests/module/etcd.sh
+. "$TOP/tests/module/etcd.sh"
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+may_stop() { passes "$1" --may-stop "${@:2}"; is "$(<"$TMP/health")" "g: may stop" "the answer of node $1"; }
+quietly() { is "$(errors "$@")" "" "the warnings of $*"; }
+only_warns() { refused 0 'this machine has none' passes "$1" --programs; }
+
+# two_servers OPTION...: node 1 has the service, node 2 is its standby, and node 3 has no keeper.
+two_servers() {
+	rm -rf /run/raft
+	client_net_up
+	ctl "$leader" transfer g 1
+	hold 1 "$@"
+	reports 1 running
+	hold 2 "$@"
+	sleep 1
+	passes 2 --programs --timeout 30s
+}
+
+t_checks_service() {
+	local i holder_line
+	cluster g 3
+	two_servers --check "test ! -e $TMP/broken.\$NODE"
+	for i in 1 2 3; do quietly may_stop $i; done
+	quietly passes 1 --programs
+	only_warns 3
+	quietly ctl 1 lead g --status
+	holder_line=$(ctl 1 lead g --status)
+
+	touch "$TMP/broken.2"
+	keeper_says 2 'not fit'
+	sleep 4
+	unhealthy 2 2 'UNFIT' --programs
+	unhealthy 1 1 'NO STANDBY' --may-stop
+	passes 1 --cluster
+	for i in 2 3; do may_stop $i; done
+	refused 0 'no other node is fit' ctl 3 lead g --status
+	is "$(<"$TMP/out")" "$holder_line" "the line for scripts"
+
+	unhealthy 1 3 'SILENT' --may-stop --timeout 10s &
+	sleep 2
+	raft_down g 3
+	rm "$TMP/broken.2"
+	wait $!
+	raft_up g 3
+	may_stop 1
+
+	kill "${keeper[2]}"
+	unhealthy 2 2 'NO PROGRAM' --programs
+	unhealthy 1 1 'NO STANDBY' --may-stop
+	touch "$TMP/broken.1"
+	reports 1 degraded
+	refused 1 '^  state: degraded' ctl 1 lead g --status
+}
+t "a broken or stopped standby fails --programs, and keeps only the holder from stopping" t_checks_service 4
+
+t_checks_program() {
+	cluster g 3
+	two_servers --check 'test $NODE = 1' -- sleep infinity
+	refused 0 'only a move proves it' may_stop 1
+	kill "${keeper[1]}"
+	unhealthy 1 1 'NO SERVICE' --may-stop
+}
+t "a program's broken standby passes with a warning, and the advised move exposes it" t_checks_program 4
+
+t_checks_compacted() {
+	cluster g 3 -s 1M
+	two_servers --check "test ! -e $TMP/broken"
+	until at_least 2 snapshot 1 && at_least 3 snapshot 1; do
+		seq -f 'lead release line=9%0130g' 1000 | propose g 1 -q --batch 50
+		sleep 1
+	done
+	reports 2 unknown
+	refused 0 'does not prove that raftctl lead runs' passes 2 --programs
+	refused 0 'does not prove that raftctl lead runs' may_stop 2
+	quietly passes 1 --programs
+	only_warns 3
+	# The third machine is replaced, in a group that also has other commands.
+	ctl 1 propose -g g other
+	blank g 4
+	member 1 add "$(where 4)"
+	member 1 remove 3
+	at_least 4 snapshot 1
+	only_warns 4
+	ctl 1 transfer g 2
+	reports 4 running
+	only_warns 4
+}
+t "compaction fails neither a standby nor the third machine, also after its replacement" t_checks_compacted 4
+
+t_checks_restored() {
+	local i
+	rm -rf /run/raft
+	create
+	daemons 1
+	call 1 kv/put '{"key":"key1"}'
+	on 1 backup g "$TMP/backup"
+	kill_daemon 1
+	wipe 1
+	on 1 restore g "$TMP/backup" >"$TMP/token"
+	daemon 1
+	passes 1 --programs --timeout 30s
+	for i in 2 3; do joins $i; done
+	unhealthy 2 2 'NO PROGRAM' --programs
+	unhealthy 1 1 'NO STANDBY' --may-stop
+	daemon 2
+	quietly passes 2 --programs --timeout 30s
+	may_stop 1
+}
+t "after a restore, a machine without raft-etcd fails --programs" t_checks_restored
+
+t_checks_state_machine() {
+	local i pid=()
+	rm -rf /run/raft
+	cluster g 2
+	ctl "$leader" transfer g 1
+	quietly passes 1 --programs
+	unhealthy 1 1 'NEEDED' --may-stop --timeout 10m
+	for i in 3 4; do blank g $i; done
+	member 1 add-learner "$(where 4)"
+	may_stop 4
+	member 1 add-witness "$(where 3)"
+	quietly may_stop 1
+	for i in 1 2 4; do
+		nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/example-total" g &
+		pid[i]=$!
+	done
+	ctl 1 propose -g g 1
+	for i in 1 2 3 4; do quietly passes $i --programs --may-stop; done
+	kill -STOP "${pid[2]}"
+	ctl 1 propose -g g 1
+	unhealthy 2 2 'BEHIND' --programs
+	kill -KILL "${pid[2]}"
+	raft_down g 2
+	raft_up g 2
+	unhealthy 2 2 'NO PROGRAM' --programs
+	unhealthy 1 1 'NO STANDBY' --may-stop
+}
+t "the checks with two voters, a witness, a learner, and a frozen or dead state machine" t_checks_state_machine 4
+
+t_checks_snapshot() {
+	rm -rf /run/raft
+	cluster g 1
+	echo state | snap 1 --file - --index "$(ctl 1 propose -g g a)"
+	blank g 2
+	member 1 add "$(where 2)"
+	unhealthy 2 2 'NO PROGRAM' --programs
+}
+t "a snapshot with data shows that a new node lacks its state machine" t_checks_snapshot 2
