@@ -11,8 +11,9 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    raft_group: demo
-    raft_create_options: ""  # such as --log-size=1G
+    # A default in this section would override the inventory's value.
+    group_name: "{{ raft_group | default('demo') }}"
+    create_options: "{{ raft_create_options | default('') }}"  # such as --log-size=1G
     members: >-
       {{ groups.raft | map('extract', hostvars) | selectattr('conf.stat.exists')
          | map(attribute='inventory_hostname') | list }}
@@ -20,7 +21,7 @@
   tasks:
     - name: Look for the group
       ansible.builtin.stat:
-        path: /etc/raft/{{ raft_group }}.conf
+        path: /etc/raft/{{ group_name }}.conf
       register: conf
 
     - name: Require an answer from every host
@@ -31,11 +32,11 @@
 
     # Both commands print the secret token on stdout.
     - name: Create the group, unless a host has it
-      ansible.builtin.shell: raftctl create {{ raft_group | quote }} {{ raft_create_options }} >/dev/null
+      ansible.builtin.shell: raftctl create {{ group_name | quote }} {{ create_options }} >/dev/null
       when: not members and inventory_hostname == contact
 
     - name: Read the token
-      ansible.builtin.command: raftctl token {{ raft_group | quote }}
+      ansible.builtin.command: raftctl token {{ group_name | quote }}
       when: inventory_hostname == contact
       register: token
       changed_when: false
@@ -44,7 +45,7 @@
     # On a member, join changes nothing. It also finishes an interrupted join.
     - name: Join the group
       ansible.builtin.command:
-        argv: [raftctl, join, "{{ raft_group }}", "{{ hostvars[contact].ansible_host | default(contact) }}"]
+        argv: [raftctl, join, "{{ group_name }}", "{{ hostvars[contact].ansible_host | default(contact) }}"]
         stdin: "{{ hostvars[contact].token.stdout }}"
       when: inventory_hostname != contact
       throttle: 1
@@ -59,5 +60,5 @@
       when: join.rc | default(0) != 0
 
     - name: Check the group
-      ansible.builtin.command: raftctl health {{ raft_group | quote }} --cluster --timeout 5m
+      ansible.builtin.command: raftctl health {{ group_name | quote }} --cluster --timeout 5m
       changed_when: false

@@ -3,7 +3,11 @@
 #
 #   ansible-playbook -i HOSTS restart.yml
 #
-# It stops at the first failure, so that no reboot costs a group its quorum.
+# It stops at the first failure, so that no reboot costs a group its quorum or its service.
+#
+#   raft_timeout     how long each health check waits; 5m by default
+#   raft_own_check   for raftctl 0.6, or a program that reports no fitness: a shell command that succeeds
+#                    once the host's programs work. The playbook then uses it, and health --cluster
 - name: Rolling reboot
   hosts: raft
   become: true
@@ -11,43 +15,33 @@
   serial: 1
   any_errors_fatal: true
   vars:
-    raft_etcd_url: http://127.0.0.1:2379  # with TLS, the address of --listen-metrics-urls
+    health: raftctl health --timeout {{ raft_timeout | default('5m') }}
   tasks:
     - name: Check that the newest kernel has the module
       ansible.builtin.shell: modinfo -F version -k "$(ls -v /boot/vmlinuz-* | tail -n 1 | cut -d- -f2-)" raft
       changed_when: false
 
-    - name: List the programs that must come back
-      ansible.builtin.command: systemctl list-units --plain --state=active raft-lead@* raft-etcd@*
-      register: units
+    - name: Check that the nodes can start again
+      ansible.builtin.shell: for file in /etc/raft/*.conf; do raftctl checkconf "$file" --strict || exit; done
       changed_when: false
 
     - name: Check that the groups can do without this host
-      ansible.builtin.command: raftctl health --cluster
-      register: health
+      ansible.builtin.command: "{{ health }} {{ '--cluster' if raft_own_check is defined else '--may-stop' }}"
+      register: gate
       changed_when: false
-      failed_when: health.rc != 0 or 'fewer than three voters' in health.stderr
+      failed_when: gate.rc != 0 or 'fewer than three voters' in gate.stderr
 
     - name: Reboot
       ansible.builtin.reboot:
 
-    - name: Wait until the nodes have caught up
-      ansible.builtin.command: raftctl health --cluster --timeout 5m
+    - name: Wait until the nodes and their programs work
+      ansible.builtin.command: "{{ health }} {{ '--cluster' if raft_own_check is defined else '--programs' }}"
       changed_when: false
 
-    - name: Wait for the services
-      ansible.builtin.shell: systemctl is-active raft-lead@{{ item }} && raftctl lead {{ item }} --status
-      loop: "{{ units.stdout | regex_findall('raft-lead@([\\w.-]+)[.]service') }}"
-      register: service
-      until: service.rc == 0
+    - name: Wait for your own check
+      ansible.builtin.shell: "{{ raft_own_check }}"
+      when: raft_own_check is defined
+      register: own
+      until: own.rc == 0
       retries: 60
       changed_when: false
-
-    - name: Wait for raft-etcd
-      ansible.builtin.uri:
-        url: "{{ raft_etcd_url }}/readyz"
-        use_proxy: false
-      when: "'raft-etcd@' in units.stdout"
-      register: etcd
-      until: etcd.status == 200
-      retries: 60
