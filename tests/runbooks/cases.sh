@@ -51,7 +51,7 @@ t_upgrade() {
 			idle "the old module on machine $1"
 		at "$1" 'umount /dev/raft'
 	}
-	substitute 'apt install ./raft-*.deb' install_packages "today's programs replace the last release's, and raft-etcd restarts"
+	substitute 'apt install --only-upgrade ./*.deb' install_packages "today's programs replace the last release's, and raft-etcd restarts"
 	substitute 'rmmod raft' unload_module "both modules are loaded, and the machine's unused /dev/raft changes to today's"
 	ONLINE=1 ORDER=(2 3 1)
 	follow upgrade 'Upgrade the machines'
@@ -135,6 +135,7 @@ t_replace_machine() {
 	deploy
 	lead_from 3
 	power_cut 3
+	serves 1 2
 	MEMBERS=(1 2 4) ONLINE=1
 	follow replace-machine 'Replace the dead machine'
 	verify
@@ -193,6 +194,8 @@ t_full_drop() {
 	fill_web
 	CHOICE[16M]=1M DROPPED=${#WRITTEN[@]}
 	follow log-full 'Drop old commands'
+	# A repeated runbook must not leave the setting in the file twice.
+	follow log-full 'Drop old commands'
 	propose web 1 -q <"$TMP/filling"
 	verify
 }
@@ -243,7 +246,7 @@ t_restore_without_units() {
 	follow restore Restore
 	fails_with 'units that are off.*raft-backup@web.timer' verify
 	sed '/^6\. /,/^7\. /{/^7\. /!d}; s/^7\. /6. /' "$page" >"$TMP/restore.rst"
-	fails_with 'step 6 failed.*lead web --status' follow restore Restore
+	fails_with 'step 6 failed.*health web --programs' follow restore Restore
 }
 t "negative control: a Restore that does not enable the timer, or any unit, fails" t_restore_without_units
 
@@ -328,3 +331,28 @@ t_one_vm_of_two() {
 	has_units 1 2
 }
 t "in a group of two, that runbook stops before it discards the log, and its exception heals the group" t_one_vm_of_two 2
+
+# --- Two servers and a third machine -----------------------------------------
+
+t_pair_reboot() { pair; ORDER=(1 3 2); t_reboot; }
+t "rolling reboot of two slow servers and a third machine" t_pair_reboot 4
+
+t_pair_reboot_unchecked() {
+	sed -E 's/--(may-stop|programs)/--cluster/; s/: may stop/: healthy/' "$PAGES/reboot.rst" >"$TMP/reboot.rst"
+	PAGES=$TMP
+	fails_with 'web was interrupted for [0-9]{5} ms' t_pair_reboot
+}
+t "negative control: with --cluster in place of the two checks, that reboot interrupts the service" t_pair_reboot_unchecked 4
+
+t_pair_upgrade() { pair; t_upgrade; }
+t "rolling upgrade of two servers and a third machine" t_pair_upgrade 4
+
+t_pair_replace_machine() { pair; t_replace_machine; }
+t "replace one of two servers" t_pair_replace_machine 4
+
+t_pair_restore() {
+	pair
+	t_restore
+	is "$(ctl 2 member list web | cut -f3 | xargs)" "$(echo 192.0.2.{1,2,3}:7000)" "the addresses of the restored group"
+}
+t "a restored group stays on its private network" t_pair_restore 4

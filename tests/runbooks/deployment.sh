@@ -5,16 +5,40 @@
 # The machines run systemd, and have the manual's names and addresses. The group "web" has a web
 # server at a floating address, and the group "store" has raft-etcd. Each machine has the timers for
 # backups and metrics. The clients of the web server are in the bridge's namespace.
+#
+# The function pair selects a second deployment. The service is only an address with a check, and the
+# web server has a unit of its own, which starts slowly. Machine 2 has neither. The address and the
+# default route are on a second network, so that the groups' network is private.
 
 # shellcheck source=tests/module/units.sh
 . "$TOP/tests/module/units.sh"
+# shellcheck source=tests/module/address.sh
+. "$TOP/tests/module/address.sh"
 
-MEMBERS=(1 2 3) FLOATING=192.0.2.10 SERVER='/bin/busybox httpd -f -h /srv' LOG_SIZE=4M
+WEB=$RAFT_TOOLS/runbook-web
+MEMBERS=(1 2 3) FLOATING=192.0.2.10 SERVER="$WEB serve" LOG_SIZE=4M PAIR=''
+SERVICE="--address $FLOATING/24%eth0 -- $SERVER"
 UNITS='raft@web raft@store raft-lead@web raft-etcd@store raft-backup@web.timer raft-backup@store.timer raft-metrics.timer'
 # The commands and keys that clients have written, and the highest numbers that they have seen.
 WRITTEN=() next_value=1000 seen_revision=0 seen_token=0
 
 # --- Machines ----------------------------------------------------------------
+
+pair() {
+	PAIR=1 FLOATING=10.88.0.100
+	SERVICE="--address $FLOATING/24%eth1 --check 'busybox wget -qO /dev/null http://127.0.0.1/'"
+	client_net_up
+	ip -n labbr address add 10.88.0.200/24 dev br1
+}
+is_server() { [[ -z $PAIR || $1 != 2 ]]; }
+units_of() { if is_server "$1"; then echo "$UNITS"; else echo "${UNITS/raft-lead@web/}"; fi; }
+
+pair_install() {
+	ip -n "n$1" route add default via 10.88.0.200
+	is_server "$1" || return 0
+	unit_file "$1" site.service '[Service]' "ExecStart=sh -c 'sleep 30; exec $SERVER'" '[Install]' WantedBy=multi-user.target
+	at "$1" 'systemctl -q enable --now site'
+}
 
 # The machines share the guest's kernel, but each has a /boot with a kernel that has the module.
 kernel_install() {
@@ -47,7 +71,11 @@ machines() {
 	local i
 	ip -n labbr address add 192.0.2.200/24 dev br0
 	[ -d "$SYSTEMD_STAGE" ] || systemd_install
-	for ((i = 1; i <= $1; i++)); do machine_install $i; systemd_boot $i; done
+	for ((i = 1; i <= $1; i++)); do
+		machine_install $i
+		systemd_boot $i
+		[ -z "$PAIR" ] || pair_install $i
+	done
 }
 
 power_cut() {
@@ -65,7 +93,7 @@ power_cut() {
 # Forms both groups on the MEMBERS, and starts all units.
 deploy() {
 	local i
-	at 1 "for g in web store; do raftctl create \$g --log-size $LOG_SIZE --force >$TMP/\$g.token; done"
+	at 1 "for g in web store; do raftctl create \$g --address 192.0.2.1 --log-size $LOG_SIZE --force >$TMP/\$g.token; done"
 	for i in "${MEMBERS[@]:1}"; do at "$i" "for g in web store; do raftctl join \$g node1 <$TMP/\$g.token; done"; done
 	start_programs
 }
@@ -73,9 +101,9 @@ deploy() {
 start_programs() {
 	local i
 	for i in "${MEMBERS[@]}"; do
-		at "$i" "raftctl lead web --enable --address $FLOATING/24%eth0 -- $SERVER
-			echo 'OPTIONS=\"--memory 64M\"' >/etc/default/raft-etcd
-			systemctl -q enable --now $UNITS"
+		! is_server "$i" || at "$i" "raftctl lead web --enable $SERVICE"
+		at "$i" "echo 'OPTIONS=\"--memory 64M\"' >/etc/default/raft-etcd
+			systemctl -q enable --now $(units_of "$i")"
 	done
 	serves "${MEMBERS[@]}"
 }
@@ -124,9 +152,7 @@ serves() {
 	patiently web_answers "$@"
 	((token >= seen_token)) || fail "the fencing token went back from $seen_token to $token"
 	seen_token=$token
-	# The server forks for each request, so count only the processes whose parent is no server.
-	is "$(pgrep -xf "$SERVER" | xargs ps -o pid=,ppid= -p |
-		awk '{ parent[$1] = $2 } END { for (p in parent) n += !(parent[p] in parent); print n }')" 1 "the number of web servers"
+	[ -n "$PAIR" ] || is "$(pgrep -cxf "$SERVER")" 1 "the number of web servers"
 	for i; do patiently etcd_is_ready "$i"; done
 	clients_write "$1"
 }
@@ -147,7 +173,7 @@ has_data() {
 has_units() {
 	local i states
 	for i; do
-		states=$(at "$i" "systemctl show -p Id,ActiveState,UnitFileState $UNITS")
+		states=$(at "$i" "systemctl show -p Id,ActiveState,UnitFileState $(units_of "$i")")
 		is "$(output awk -v RS= '!/=active/ || !/=enabled/ { print $1 }' <<<"$states" | xargs)" "" "units that are off on machine $i"
 	done
 }

@@ -38,7 +38,8 @@ machines_of() {
 condition_holds() {
 	case $1 in
 	'' | 'with backups' | 'with metrics') ;;
-	'with a service' | 'without raft-etcd') [ "$group" = web ] ;;
+	'with a service') [ "$group" = web ] && is_server "$machine" ;;
+	'without raft-etcd') [ "$group" = web ] ;;
 	'with raft-etcd') [ "$group" = store ] ;;
 	*) fail "step $step: reading.rst does not explain the condition '$1'" ;;
 	esac
@@ -100,9 +101,11 @@ run_step() {
 	[[ $3 == each || ${#SCOPE[@]} == 1 ]] || groups=('')
 	machines=$(machines_of "$2")
 	echo "--- step $step, on $2"
+	note_time "BEGAN[step]"
 	for machine in $machines; do
 		for group in "${groups[@]}"; do "step_$step"; done
 	done
+	note_time "ENDED[step]"
 	[ -z "$ONLINE" ] || clients_write "$(bystander)"
 	after_step "$step"
 }
@@ -118,5 +121,6 @@ follow() {
 	script=$("$TOP/tests/runbooks/pages.py" script "$PAGES/$1.rst" "$2")
 	echo "=== $2: ${SCOPE[*]}"
 	TOKEN=()
+	watchers_start
 	eval "$script"
 }

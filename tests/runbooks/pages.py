@@ -8,7 +8,8 @@
 A runbook is a section with a numbered list. Each step begins with "**On MACHINES**",
 "**On MACHINES, for each group**" or "**Repeat steps A to B**". Its literal block is either a
 transcript, with the prompt "# ", or a file that the step says to "save this as". A step without a
-block is done by hand."""
+block is done by hand. Before the steps, a paragraph that begins with "**Interruption:**" says what
+clients can expect, in one of the forms that interruption() reads."""
 
 import re
 import shlex
@@ -53,7 +54,21 @@ def actions(text):
     for part in re.split(r"(?m)^# ", block)[1:]:
         line, *output = part.strip().split("\n")
         command, _, condition = line.partition("  # ")
+        if re.search(r"\b(until|while) ", command):
+            raise ValueError("a loop could run for ever")
         yield ["type_command", condition, command.strip(), *map(pattern, output)]
+
+
+def interruption(section):
+    """The arguments of the function interruption in watch.sh."""
+    text = " ".join(section.partition("**Interruption:**")[2].split())
+    if text.startswith("none"):
+        return "0"
+    if short := re.match(r"up to (\d+) seconds", text):
+        return short[1]
+    if long := re.match(r"(?:from step (\d+) )?until (\d+) seconds after step (\d+)", text):
+        return f"{long[2]} {long[1] or 1} {long[3]}"
+    raise ValueError("it does not say what interruption to expect")
 
 
 def script(section):
@@ -72,7 +87,7 @@ def script(section):
             raise ValueError(f"step {n} does not say on which machine it runs")
     if not functions or "raftctl health" not in functions[-1]:
         raise ValueError("the last step is no check")
-    return "\n".join(functions + calls)
+    return "\n".join(functions + calls + [f"interruption {interruption(section)}"])
 
 
 def problems(manual, cases):

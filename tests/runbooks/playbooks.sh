@@ -8,7 +8,7 @@ playbook() {
 	# Ansible polls every millisecond by default, which makes simulated time crawl.
 	printf '%s\n' '[defaults]' internal_poll_interval=0.2 interpreter_python=/usr/bin/python3 \
 		'[ssh_connection]' pipelining=true "ssh_executable=$TOP/tests/runbooks/ssh.sh" >"$TMP/ansible.cfg"
-	printf '%s\n' '[raft]' node{1,2,3} >"$TMP/hosts"
+	printf '%s\n' '[raft]' node{1,2,3} '[raft:vars]' raft_create_options=--log-size=1M >"$TMP/hosts"
 	ANSIBLE_CONFIG=$TMP/ansible.cfg LC_ALL=C.UTF-8 ansible-playbook -i "$TMP/hosts" -u root \
 		"$TOP/examples/ansible/$1.yml" "${@:2}" &>"$TMP/play" || status=$?
 	cat "$TMP/play"
@@ -21,7 +21,7 @@ t_playbook_cluster() {
 	machines 3
 	remark "instead of ssh: a shell in the machine's namespaces"
 	form() {
-		playbook cluster -vvv -e 'raft_create_options=--log-size=1M'
+		playbook cluster -vvv
 		token=$(at 2 'raftctl token demo')
 		for i in 1 2 3; do journal $i; done >"$TMP/journals"
 		! grep -F "$token" "$TMP/play" "$TMP/journals" || fail "the token is logged"
@@ -30,6 +30,7 @@ t_playbook_cluster() {
 	state() { cat "$RAFT_SYSFS"/?/class/raft/demo/{last,incarnation} "$TMP"/node?/etc/*; }
 	form
 	is "$(changed_hosts)" "node1 node2 node3" "the hosts that the first run changes"
+	is "$(stat -c %s "$TMP/node1/lib/demo.log")" 1048576 "the log size from the inventory"
 	ctl 1 propose kept
 	raft_level demo 1 2 3
 	state >"$TMP/before"
@@ -67,7 +68,9 @@ t_playbook_restart() {
 	machines 3
 	deploy
 	serve_reboots
+	watchers_start
 	playbook restart
+	interruption 2
 	rebooted "1 2 3"
 	verify
 }
@@ -79,8 +82,9 @@ t_playbook_refusals() {
 	at 1 'raftctl join demo node2' <"$TMP/token"
 	serve_reboots
 	fails_with 'fewer than three voters' playbook restart
+	fails_with 'fewer than three voters' playbook restart -e raft_own_check=true
 	at 3 'raftctl join demo node2; raftctl down demo' <"$TMP/token"
-	fails_with 'SILENT: node 3' playbook restart
+	fails_with 'SILENT: node 3' playbook restart -e raft_timeout=5s
 	at 3 'raftctl up demo'
 	at 1 'touch /boot/vmlinuz-9.11.0-1-cloud-amd64'
 	fails_with 'raft not found' playbook restart
@@ -91,3 +95,17 @@ t_playbook_refusals() {
 	ctl 2 propose kept
 }
 t "restart.yml stops at two voters, a dead voter, a kernel without module, and a node that stays down" t_playbook_refusals
+
+t_playbook_repeated() {
+	local i
+	machines 3
+	deploy
+	serve_reboots
+	for i in 1 2 3; do at $i 'echo OPTIONS=--typo >/etc/default/raft-etcd'; done
+	for i in 1 2; do fails_with 'raft-etcd@store is enabled, but does not run' playbook restart -e raft_timeout=10s; done
+	rebooted "1 1"
+	at 1 'rm /etc/default/raft-etcd'
+	playbook restart --limit node1 -e "raft_own_check='curl -sf http://127.0.0.1:2379/readyz'"
+	etcd_is_ready 1
+}
+t "a second run of restart.yml stops at the same broken machine, and a check of one's own works" t_playbook_repeated

@@ -13,7 +13,7 @@ cd "$(dirname "$0")/../.."
 for name; do
 	options=(-o build/runbooks)
 	case $name in
-	t_upgrade)
+	t_upgrade | t_pair_upgrade)
 		tap_needs_version "${RELEASED_VERSIONS[0]}" || continue
 		programs=$(tests/released/cached.sh "${RELEASED_VERSIONS[0]}" programs)
 		twin=$(tests/released/cached.sh "${RELEASED_VERSIONS[0]}" twin um)
