@@ -19,7 +19,7 @@ watchers_start() {
 	BEGAN=() ENDED=()
 	"$WEB" watch "$FLOATING" 80 $'GET / HTTP/1.0\r\n\r\n' /run/netns/labbr >"$TMP/gaps.web" &
 	WATCHER[web]=$!
-	printf -v request 'POST /v3/kv/put HTTP/1.1\r\nHost: etcd\r\nContent-Length: %d\r\n\r\n%s' ${#put} "$put"
+	printf -v request 'POST /v3/kv/put HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n%s' ${#put} "$put"
 	"$WEB" watch 127.0.0.1 2379 "$request" /run/netns/n? >"$TMP/gaps.store" &
 	WATCHER[store]=$!
 	sleep 0.3
