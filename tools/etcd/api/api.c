@@ -178,8 +178,8 @@ static const struct failure *refusal(const struct stream *s, enum need need)
 	const struct failure *f = serving_refusal(need);
 	const struct route *r = s->route;
 
-	if (f == &cannot_apply && s->by == &by_grpc && r && r->need == NEED_WRITES &&
-	    !strncmp(r->method, KV, strlen(KV)))
+	if ((f == &cannot_apply || f == &catching_up) && s->by == &by_grpc && r &&
+	    r->need == NEED_WRITES && !strncmp(r->method, KV, strlen(KV)))
 		return &try_next;
 	return f;
 }

@@ -182,7 +182,7 @@ void commits_probe(struct call *c);
 void commits_turn(void);
 
 /* serving.c */
-extern const struct failure cannot_apply;
+extern const struct failure cannot_apply, catching_up;
 const struct failure *serving_refusal(enum need need);
 void serving_update(const struct raft_ioc_status *status);
 
@@ -215,6 +215,7 @@ int64_t format_restore_revision(void);
 bool format_rules_out_jumps(void);
 bool format_is_upgraded(void);
 uint64_t format_member_below(uint64_t format);
+bool format_allows(uint64_t format);
 bool format_can_upgrade(void);
 void format_follow(void);
 void format_announce(void);

@@ -25,6 +25,10 @@ const struct failure cannot_apply = {
 	"this node cannot apply the log: use another node, and see raftctl status", GRPC_UNAVAILABLE
 };
 
+const struct failure catching_up = {
+	"this node has not caught up with a quorum yet: use another node", GRPC_UNAVAILABLE
+};
+
 static int64_t behind_since;		/* start of the oldest unanswered barrier, or 0 */
 static bool barrier_in_flight, is_stuck;
 
@@ -43,9 +47,6 @@ const struct failure *serving_refusal(enum need need)
 {
 	static const struct failure removed = {
 		"this node was removed from the group: use another node", GRPC_UNAVAILABLE
-	};
-	static const struct failure catching_up = {
-		"this node has not caught up with a quorum yet: use another node", GRPC_UNAVAILABLE
 	};
 	static const struct failure low_revision = {
 		"the revision has not been raised yet", GRPC_UNAVAILABLE
