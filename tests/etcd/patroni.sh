@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# patroni.sh solo|um|stock|stuck - tests PostgreSQL under Debian's Patroni on raft-etcd; patroni.py
+# patroni.sh solo|um|stock|stuck|vip - tests PostgreSQL under Debian's Patroni on raft-etcd; patroni.py
 # has the scenario. solo keeps the log in memory. um and stock run three nodes of the module on that
-# kernel. stuck runs patroni_stuck.py on simulated time. TAP on stdout.
+# kernel. stuck runs patroni_stuck.py on simulated time, and vip runs vip_manager.py. TAP on stdout.
 #
 # The packages are only unpacked, because installing them would start servers on the host.
 # machine: um -m 2048 -t 3000
@@ -54,8 +54,8 @@ guest() {
 
 case ${1:-} in
 guest) packages=$PACKAGES guest "${@:2}"; exit ;;
-solo | um | stock | stuck) ;;
-*) die "solo, um, stock or stuck?" ;;
+solo | um | stock | stuck | vip) ;;
+*) die "solo, um, stock, stuck or vip?" ;;
 esac
 cd "$top"
 [ -e "$packages/usr/bin/patroni" ] || fetch
@@ -64,6 +64,8 @@ if [ "$1" = solo ]; then
 	run patroni build/raft-etcd-solo
 elif [ "$1" = stuck ]; then
 	tools/lab/boot.sh um-sim -t 300 -e "PACKAGES=$packages" tests/etcd/patroni.sh guest patroni_stuck 1M
+elif [ "$1" = vip ]; then
+	tools/lab/boot.sh um-sim -t 900 -e "PACKAGES=$packages" tests/etcd/patroni.sh guest vip_manager 16M
 else
 	tools/lab/boot.sh "$1" -e "PACKAGES=$packages" tests/etcd/patroni.sh guest patroni 16M
 fi

@@ -32,6 +32,7 @@ parts_of() {
 	*:server) echo packages image install upgrade kernel source ;;
 	*:ports) echo gcc15 clang musl python39 ;;
 	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp ;;
+	*:etcd-clients) echo etcd3gw tooz vip-manager ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;
 	quick:cases-sim) tests/module/plan.py files quick sim | cut -d/ -f1 | uniq ;;
 	quick:runbooks) echo reboot restore ;;
