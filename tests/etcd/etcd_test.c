@@ -427,6 +427,7 @@ static void golden(void)
 	ok(loads_reversed_lengths(), "a snapshot of 0.1 from a big-endian machine");
 	ok(matches_golden("tests/golden/etcd-3.hex"), "the golden log of the third format");
 	ok(matches_golden("tests/golden/etcd-3-import.hex"), "the golden log of an import");
+	ok(matches_golden("tests/golden/etcd-4.hex"), "the golden log of the fourth format");
 }
 
 static void foreign_records(void)

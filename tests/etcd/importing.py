@@ -96,7 +96,7 @@ def daemons(count, options=""):
     with Group(PROGRAM, count) as group:
         for node in group:
             group.start(node, options)
-        assert group.stores_format(3)
+        assert group.stores_format(4)
         yield group
 
 

@@ -44,7 +44,7 @@ def main(directory):
     nodes = [Node(number, directory, 2379) for number in (1, 2, 3)]
     for node in nodes:
         daemon_start(node)
-    wait_for(lambda: all("stores format 3" in log(node, "etcd") for node in nodes))
+    wait_for(lambda: all("stores format 4" in log(node, "etcd") for node in nodes))
     leader = int(Client(nodes[0].address, 2379).call("maintenance/status")["leader"])
     healthy, node = Client(nodes[leader - 1].address, 2379), nodes[leader % 3]
     login = healthy.call("auth/authenticate", name="root", password=PASSWORD)

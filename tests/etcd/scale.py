@@ -74,7 +74,7 @@ def daemon(counted=False):
                 f"--callgrind-out-file={directory}/%p ")
         with Group((tool if counted else "") + sys.argv[1], 1) as group:
             group.start(1, "--memory 1G")
-            assert group.stores_format(3)
+            assert group.stores_format(4)
             with contextlib.closing(Daemon(group, directory)) as client:
                 yield client
 

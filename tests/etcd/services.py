@@ -298,7 +298,7 @@ with Group(sys.argv[1], 3) as group:
         group.start(number)
     ok(int(group[1].call("maintenance/status")["dbSize"]) > 0,
        "the size of an empty store is not 0")
-    assert group.stores_format(3)
+    assert group.stores_format(4)
     for case in (locks, watches, fragments, progress, time_to_live, large_reads, no_quorum, alarms,
                  restore, retention, quota):
         if case.__name__ in sys.argv[2:] or not sys.argv[2:]:

@@ -23,7 +23,7 @@ daemon_says() { until_true grep -q "$2" "$TMP/said$1" || fail "daemon $1 does no
 daemons() {
 	local i
 	for i; do daemon "$i"; done
-	for i; do daemon_says "$i" 'stores format 3'; done
+	for i; do daemon_says "$i" 'stores format 4'; done
 }
 kill_daemon() {
 	kill -KILL "$(<"$TMP/pid$1")"

@@ -19,7 +19,7 @@ answers() { call "${@:2}" | grep -F "$1" >/dev/null; }
 daemon() { ns "$1" "$RAFT_TOOLS/raft-etcd" 2>"/run/etcd.$1" & }
 has_snapshot() { [ "$(raft_get g "$1" snapshot)" != 0 ]; }
 no_daemon() { ! pgrep raft-etcd >/dev/null; }
-all_know_format() { for i in 1 2 3; do grep -q 'stores format 3' /run/etcd.$i || return; done; }
+all_know_format() { for i in 1 2 3; do grep -q 'stores format 4' /run/etcd.$i || return; done; }
 
 # has_keys I BOOT: node I serves the lease and the keys of that boot, from a snapshot and from the log.
 has_keys() {

@@ -25,6 +25,8 @@ unpack() {
 	for file in raftctl.8 raftctl.bash-completion; do
 		find "$tree/tools" -name $file -exec cp tools/raftctl/$file {} \;
 	done
+	# The daemons agree on the newest format, for which these tests wait.
+	find "$tree/tests/module" -name '*.sh' -exec sed -i 's/stores format 3/stores format 4/' {} +
 	# The tests of later versions need no corrections.
 	git merge-base --is-ancestor "$version" 556d589b || return 0
 	find "$tree/tests" -name '*.sh' -exec sed -i -E --file=tests/released/{reworded,corrected}.sed {} +

@@ -511,13 +511,11 @@ t_etcd_store() {
 	start released
 	daemon_up 1
 	hand_over today 1
-	if [ $released_format != 3 ]; then
-		stores_format 1 3
-		daemon_down 1
-		refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
-		daemon_up 1 --format $released_format
-		stores_format 1 $released_format
-	fi
+	stores_format 1 4
+	daemon_down 1
+	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+	daemon_up 1 --format $released_format
+	stores_format 1 $released_format
 	hand_over released 3
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
@@ -586,7 +584,7 @@ t_etcd_mixed() {
 	sleep 5
 	! grep "stores format [$((released_format + 1))-9]" "$TMP"/daemon.* || fail "the format changes beside an old daemon"
 	daemon_of 3 today
-	for i in 1 2 3; do stores_format $i 3; done
+	for i in 1 2 3; do stores_format $i 4; done
 	restore 2 1
 	same_stores
 }
@@ -637,6 +635,53 @@ t_etcd_join() {
 }
 t "raft-etcd: the format settles after a join beside a released daemon" t_etcd_join 3
 
+t_etcd_add_old() {
+	local round=0 i
+	pair today
+	for i in 1 2; do daemon_down $i; daemon_up $i --auto-compaction-retention 2s; stores_format $i 4; done
+	writes 1 2
+	sleep 6
+	refused 22 400 requests 1 kv/range '{"key":"same","revision":5}'
+	installed 3 today
+	with_token 3 10.77.0.1
+	refused 1 "the snapshot cannot be used" ns 3 "$RELEASED_TOOLS/raft-etcd"
+	# Node 3 already has the new snapshot, so it needs today's daemon for the way down.
+	daemon_up 3 --format $released_format
+	for i in 1 2 3; do stores_format $i $released_format; done
+	round=2
+	daemon_of 3 released
+	installed 4 today
+	with_token 4 10.77.0.1
+	programs 4 released
+	daemon_up 4
+	sleep 6
+	for i in 3 4; do is "$(all_keys $i)" "$(all_keys 1)" "the keys of daemon $i"; done
+}
+t "raft-etcd: a released daemon joins a compacted store after --format, and is refused before" t_etcd_add_old 4
+
+t_etcd_backup() {
+	local before
+	installed 1 today
+	ctl 1 create g --log-size 1M >/dev/null
+	programs 1 released
+	daemon_up 1
+	writes 1 1
+	compact_log 1
+	writes 1 2
+	before=$(all_keys 1 | grep -o '"kvs".*')
+	[ "$RELEASED" != 094d15e ] || programs 1 today
+	ctl 1 backup g "$TMP/backup"
+	daemon_down 1
+	programs 1 today
+	ctl 1 down g
+	empty_folders 1
+	ctl 1 restore g "$TMP/backup" >/dev/null
+	daemon_up 1
+	stores_format 1 4
+	is "$(all_keys 1 | grep -o '"kvs".*')" "$before" "the restored keys"
+}
+t "raft-etcd: a backup of the released store is restored in today's format" t_etcd_backup 1
+
 t_etcd_old_names() {
 	local round=0 i
 	pair released
@@ -678,7 +723,7 @@ t "raft-etcd: a group with a released daemon keeps the old jump" t_etcd_old_jump
 t_etcd_new_jump() {
 	local round=0 after
 	pair today
-	stores_format 1 3
+	stores_format 1 4
 	lose_node_2
 	daemon_up 1
 	after=$(revision 1)
@@ -711,7 +756,7 @@ t_etcd_import() {
 	daemon_down 2
 	programs 2 today
 	daemon_up 2
-	stores_format 1 3
+	stores_format 1 4
 	import_at 1
 	daemon_down 2
 	refused 1 "the snapshot cannot be used" ns 2 "$RELEASED_TOOLS/raft-etcd"

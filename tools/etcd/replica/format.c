@@ -9,6 +9,7 @@
  * 3. Each daemon takes a snapshot in the new format, and announces that.
  * 4. Only then do commands use the new format.  A daemon of FORMAT_FIRST would silently skip them,
  *    but now it meets a snapshot first, on whichever node it starts, and refuses that.
+ *    A switch between formats 3 and 4 needs no such wait.
  *
  * The announcement is a text in peer_urls of the daemon's struct member, which is otherwise unused
  * in the store.  Unlike a new field, it survives in the snapshots of FORMAT_FIRST daemons.  And
@@ -208,6 +209,19 @@ uint64_t format_member_below(uint64_t format)
 	return etcd.format_max < format ? etcd.self.id : 0;
 }
 
+/*
+ * Whether a command may use @format. It may not once a downgrade is announced, because the command
+ * could follow the last snapshot in the log, where it would stop the older daemon.
+ */
+bool format_allows(uint64_t format)
+{
+	for (const struct raftko_member *m = etcd.members; m < etcd.members + etcd.n_members; m++)
+		if (!(m->flags & RAFTKO_WITNESS) && format_description(m->id) &&
+		    announcement_of(m->id).format < format)
+			return false;
+	return MIN(store_format(&etcd.store), etcd.format_max) >= format && format_is_upgraded();
+}
+
 /* Whether all daemons support FORMAT_LIBRARY, so that an upgrade is worth waiting for. */
 bool format_can_upgrade(void)
 {
@@ -227,28 +241,46 @@ void format_follow(void)
 }
 
 /*
+ * A snapshot counts only once the first log entry has been compacted away. Until then, a starting
+ * daemon would replay the log without reading the snapshot.
+ */
+static bool snapshot_includes(uint64_t index)
+{
+	return etcd.log.snapshot >= index && etcd.log.first > 1;
+}
+
+/* Requests a snapshot after a change of format, and reports when the snapshot is stored. */
+static void snapshot_follow(void)
+{
+	static uint64_t requested, reported, reported_format;
+	uint64_t change = MAX(etcd.store.format_index, etcd.store.switch_index);
+
+	if (!change || (reported == change && reported_format == store_format(&etcd.store)))
+		return;
+	if (snapshot_includes(change)) {
+		reported = change;
+		reported_format = store_format(&etcd.store);
+		warnx("this node stores format %" PRIu64, reported_format);
+	} else if (requested != change) {
+		requested = change;
+		raftko_snapshot(etcd.replica);
+	}
+}
+
+/*
  * Updates this daemon's format announcement in etcd.self, and requests a snapshot after a format
  * change. These are steps 1 and 3 at the top of this file.
  */
 void format_announce(void)
 {
-	static uint64_t requested, stored;
+	static uint64_t stored;
 	static char text[TEXT_MAX];
 	static struct bytes url;
 	static void *urls[] = { &url };
-	uint64_t change = etcd.store.format_index;
 
-	/*
-	 * The new snapshot counts only once the first log entry has been compacted away. Until
-	 * then, a starting daemon would replay the log without reading the snapshot.
-	 */
-	if (stored != change && etcd.log.snapshot >= change && etcd.log.first > 1) {
-		stored = change;
-		warnx("this node stores format %" PRIu64, store_format(&etcd.store));
-	} else if (stored != change && requested != change) {
-		requested = change;
-		raftko_snapshot(etcd.replica);
-	}
+	snapshot_follow();
+	if (snapshot_includes(etcd.store.format_index))
+		stored = etcd.store.format_index;
 	snprintf(text, sizeof(text), ANNOUNCEMENT, etcd.format_max, stored, current_history());
 	url = bytes_of(text);
 	etcd.self.peer_urls = (struct list){ urls, 1 };

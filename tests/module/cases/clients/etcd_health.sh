@@ -199,7 +199,7 @@ t_etcd_import_guard() {
 	for i in 1 2; do on_machine $i "raftctl create demo --address 10.77.0.$i --log-size 1M" >/dev/null; done
 	daemon 1
 	daemon 2 --listen 0.0.0.0:2379
-	for i in 1 2; do daemon_says $i 'stores format 3'; done
+	for i in 1 2; do daemon_says $i 'stores format 4'; done
 	call 2 lease/grant '{"ID":7,"TTL":600}' -f
 	call 2 kv/put '{"key":"lock","lease":7}' -f
 	while sleep 20; do call 2 lease/keepalive '{"ID":7}'; done &

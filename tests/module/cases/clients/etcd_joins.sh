@@ -22,7 +22,7 @@ t_etcd_restored_members() {
 	joins 2 1
 	daemon 1
 	daemon 2 --name old --listen 0.0.0.0:2379 --memory 1M
-	daemon_says 1 'stores format 3'
+	daemon_says 1 'stores format 4'
 	on_machine 1 "raftctl backup demo $TMP/backup"
 	founds 3 "restore demo $TMP/backup"
 	daemon 3 --name first --listen 0.0.0.0:2379

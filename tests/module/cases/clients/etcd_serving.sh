@@ -13,7 +13,7 @@ on_own_disks() {
 	for i in 1 2 3; do mount -t tmpfs -o size=24M,X-mount.mkdir tmpfs /mnt/t$i; done
 	RAFT_LOG=/mnt/t%n/log cluster g 3 -s "$1"
 	for i in 1 2 3; do TMPDIR=/mnt/t$i daemon $i "${@:2}"; done
-	for i in 1 2 3; do daemon_says $i 'stores format 3'; done
+	for i in 1 2 3; do daemon_says $i 'stores format 4'; done
 	follower=$((leader % 3 + 1))
 }
 fill_disk() { ! cat /dev/zero >"/mnt/t$1/filler" 2>/dev/null || fail "the disk does not fill"; }
@@ -240,3 +240,27 @@ t_etcd_stale_backup() {
 	etcdctl_on $follower snapshot save "$TMP/backup"
 }
 t "raft-etcd: a node that lags behind its leader refuses a backup" t_etcd_stale_backup
+
+t_etcd_rolling_restart() {
+	local i all
+	on_own_disks 1M --listen 0.0.0.0:2379
+	all=$(echo 10.77.0.{1,2,3}:2379 | tr ' ' ,)
+	modprobe sch_netem 2>/dev/null || :
+	for i in 1 2 3; do
+		kill_daemon $i
+		ns $i nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }
+			add rule inet t in udp dport 7000 drop'
+		daemon $i --listen 0.0.0.0:2379
+		daemon_says $i 'serves at'
+		# Delay the other connections, so that etcdctl tries the starting daemon first.
+		tc -n n$i qdisc add dev eth0 root netem delay 5ms
+		etcdctl_on $i --endpoints "$all" put key$i value &>"$TMP/put" || fail "the put fails: $(<"$TMP/put")"
+		grep -q 'no connection available' "$TMP/put" || fail "the starting daemon was not tried"
+		is "$(call $i kv/put '{"key":"key1"}' -o /dev/null -w '%{http_code}')" 503 "the status for JSON"
+		ns $i nft delete table inet t
+		daemon_says $i 'this node has caught up$'
+		sleep 3
+		tc -n n$i qdisc del dev eth0 root
+	done
+}
+t "raft-etcd: in a rolling restart, a daemon that cannot catch up sends writers on" t_etcd_rolling_restart
