@@ -7,6 +7,7 @@ cd "$(dirname "$0")/../.."
 . tools/lab/lib.sh
 . tools/lab/archive.sh
 . tests/tap.sh
+MODULES=usr/lib/python3/dist-packages
 
 # fetched SUITE PACKAGE: prints the directory in which the package is unpacked.
 fetched() (
@@ -21,10 +22,12 @@ fetched() (
 
 # own_suite SUITE PACKAGE MODULE COUNT. The tests expect port 2379, so they get a network of their own.
 own_suite() {
-	local dir
+	local dir gateway
 	dir=$(fetched "$1" "$2")
+	# Debian 12's own etcd3gw is too old for its tooz.
+	gateway=$(fetched trixie python3-etcd3gw)
 	make -s build/raft-etcd-solo
-	PYTHONPATH=$dir/usr/lib/python3/dist-packages tap_include "$2" unshare --map-root-user --net \
+	PYTHONPATH=$dir/$MODULES:$gateway/$MODULES tap_include "$2" unshare --map-root-user --net \
 		sh -c 'ip link set lo up && exec "$@"' sh tests/etcd/foreign_suite.py build/raft-etcd-solo "$3" "$4"
 }
 
