@@ -238,7 +238,7 @@ TRACE_EVENT(raft_state,
 			   __entry->role = st->role;
 			   __entry->leader = st->leader;
 			   __entry->vote = st->vote;
-			   __entry->failed = st->failed;
+			   __entry->failed = raft_fail_abi(st->failed);
 			   __entry->error = st->error;
 			   __entry->term = st->term;
 			   __entry->last = st->last;

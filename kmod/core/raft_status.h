@@ -21,7 +21,14 @@ enum raft_fail {
 	RAFT_OK = 0,
 	RAFT_FAIL_DISK = 1,		/* a write or sync failed */
 	RAFT_FAIL_INVARIANT = 2,	/* the local state is inconsistent */
+	RAFT_FAIL_ROLLBACK = 3,		/* the node was rolled back or cloned: rollback.c */
 };
+
+/* User space sees a rollback as RAFT_FAIL_INVARIANT with the error -ESTALE. */
+static inline enum raft_fail raft_fail_abi(enum raft_fail fail)
+{
+	return fail == RAFT_FAIL_ROLLBACK ? RAFT_FAIL_INVARIANT : fail;
+}
 
 enum raft_progress_state {
 	RAFT_PROBE = 0,		/* one append at a time, to find the match */

@@ -129,7 +129,7 @@ u64 raft_leader_expiry(const struct raft *r)
 
 /*
  * Fail-stop: send no more messages, but keep the data. @error is the errno for RAFT_FAIL_DISK,
- * -ESTALE after a rollback, and otherwise 0.
+ * -ESTALE for RAFT_FAIL_ROLLBACK, and otherwise 0.
  */
 void raft_fail(struct raft *r, enum raft_fail why, int error)
 {

@@ -9,6 +9,9 @@
  *
  * A new incarnation would let the node go on, but it has also forgotten votes and entries, and its
  * log may be wrong. A node that has made no proposal since the snapshot never gets this proof.
+ *
+ * A restart erases the proof, so the shell marks the log. A node that starts from a marked log
+ * fails in its first step.
  */
 #include "raft_env.h"
 #include "internal.h"

@@ -420,7 +420,7 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 		return;
 	}
 	if (raft_rollback_in_image(r)) {
-		raft_fail(r, RAFT_FAIL_INVARIANT, -ESTALE);
+		raft_fail(r, RAFT_FAIL_ROLLBACK, -ESTALE);
 		return;
 	}
 	set_current(r, s, raft_image_length(ev->installed.meta));

@@ -271,6 +271,7 @@ const char *raft_fail_name(enum raft_fail fail)
 	case RAFT_FAIL_DISK:
 		return "disk";
 	case RAFT_FAIL_INVARIANT:
+	case RAFT_FAIL_ROLLBACK:
 		return "invariant";
 	}
 	return "unknown";

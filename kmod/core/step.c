@@ -646,7 +646,7 @@ void raft_step(struct raft *r, const struct raft_event *ev,
 	if (!r->failed)
 		finish_step(r);
 	if (r->step.rolled_back)
-		raft_fail(r, RAFT_FAIL_INVARIANT, -ESTALE);
+		raft_fail(r, RAFT_FAIL_ROLLBACK, -ESTALE);
 	if (r->step.state_changed)
 		up->flags |= RAFT_UP_STATE;
 	r->step.state_changed = false;

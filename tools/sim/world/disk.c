@@ -362,8 +362,11 @@ static u64 make_durable(struct sim *s, struct sim_node *n,
 	if (w->kind != SIM_BATCH)
 		return 1;
 	if ((w->p.what & RAFT_PERSIST_HARD_STATE) && unit++ < units) {
+		bool rolled_back = n->disk.hs.rolled_back;
+
 		check_disk(s, n, &w->p.hs);
 		n->disk.hs = w->p.hs;
+		n->disk.hs.rolled_back = rolled_back;
 		n->disk.incarnation = max(n->disk.incarnation,
 					  w->p.hs.incarnation);
 	}

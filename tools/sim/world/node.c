@@ -88,6 +88,7 @@ static void stop_itself(struct sim *s, struct sim_node *n, const char *why)
 {
 	n->failed = true;
 	n->why = why;
+	n->disk.hs.rolled_back |= n->st.failed == RAFT_FAIL_ROLLBACK;
 	n->deadline = U64_MAX;
 	sim_prop_lost(n);
 	sim_trace(s, "node %u stops itself: %s", n->id, why);

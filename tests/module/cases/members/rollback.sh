@@ -39,12 +39,28 @@ put_back() { rm -rf "$TMP/node${2:-$1}"; cp -a "$TMP/saved$1" "$TMP/node${2:-$1}
 # The peers' replay windows would hold the node's packets back for as long as it had run.
 restart() { stop "$@"; boot "$@"; }
 
+log_of() { find "$TMP/node$1" -name g.log; }
+is_marked() { raftdump --check "$(log_of "$1")" >"$TMP/dump" 2>&1 || true; grep -q '^rolled back or cloned' "$TMP/dump"; }
+
+# The mark must reach the disk without a clean stop.
+stays_stopped() {
+	until_true is_marked "$1" || fail "raftdump says: $(<"$TMP/dump")"
+	stop "$1"
+	raftdump --json "$(log_of "$1")" | grep '"rolled_back": *true' >/dev/null
+	refused 0 'stays FAILED.*vm-snapshot.rst' boot "$1"
+	restart "$1"
+	status_says "$1" 'FAILED .invariant: rolled back'
+	! ctl "$1" tail g --no-follow || fail "the marked log is served"
+	! ctl "$1" backup g "$TMP/marked" --local || fail "the marked log is backed up"
+}
+
 stops_itself() {
 	refused 3 UNKNOWN ctl "$1" propose --timeout 60s new
 	shows "$1" failed invariant
 	status_says "$1" 'FAILED .*rolled back or cloned.*runbooks/vm-snapshot.rst'
 	klog_gets 'was rolled back or cloned while it ran'
 	unhealthy "$1" "$1" 'FAILED'
+	stays_stopped "$1"
 }
 
 t_rollback() {
@@ -75,8 +91,31 @@ t_rollback_snapshot() {
 	restart 1 2
 	resume 3
 	stops_itself 3
+	stop 3
+	rm "$(dirname "$(log_of 3)")"/g.{log,snap.?}
+	on 3 up g
+	ctl 3 propose --timeout 60s again
 }
-t "so does a node that gets its forgotten commands in a snapshot" t_rollback_snapshot
+t "so does a node that gets its forgotten commands in a snapshot, and a new log ends the stop" t_rollback_snapshot
+
+t_rollback_last_log() {
+	three
+	ctl 3 propose kept
+	save 3
+	ctl 3 propose old
+	stop 3
+	put_back 3
+	restart 1 2
+	resume 3
+	stops_itself 3
+	stop 1 2 3
+	! is_marked 1 || fail "a sound log is marked"
+	refused 0 'its commands may be wrong' on 3 recover g --create --yes-i-lost-the-majority
+	ctl 3 propose again
+	[[ $(raft_log g 3 | xargs) == kept*again ]] || fail "the log: $(raft_log g 3)"
+	! is_marked 3 || fail "the recovered log is marked"
+}
+t "if only a marked log is left, recover warns and works" t_rollback_last_log
 
 t_rollback_two() {
 	create --force
@@ -125,8 +164,11 @@ t_rollback_clone() {
 	mend 3
 	stops_itself 3
 	has_log 1 cloned
+	on 3 leave g --force
+	joins 3 --replace 3
+	has_log 3 cloned
 }
-t "of two live copies of a node, the one that sees the other's command stops" t_rollback_clone 4
+t "of two live copies of a node, the one that sees the other's command stops, and joins again" t_rollback_clone 4
 
 t_founder_same_term() {
 	create --force
