@@ -173,7 +173,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 	e.term = r->term;
 	if (!raft_space_admits(r, in, newest) || !raft_append_local(r, &e))
 		return false;
-	if (r->self->space & RAFT_SPACE_BEHIND)
+	if (r->step.rationed)
 		raft_throttle_charge(r, origin, &e);
 	r->lead.uncommitted_bytes += e.len;
 	origin->appended.uncommitted_bytes += e.len;

@@ -560,6 +560,7 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	r->step.log_block = ev->log_block;
 	r->step.log_reserve = ev->log_reserve;
 	r->self->space = ev->space;
+	r->step.rationed = ev->space & RAFT_SPACE_BEHIND;
 	r->step.wake_at = U64_MAX;
 	r->step.truncate_from = 0;
 	r->step.append_first = 0;

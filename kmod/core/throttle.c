@@ -24,7 +24,7 @@ static bool has_quota(const struct raft *r, const struct raft_peer *origin)
 /* Must the proposals of @origin wait for this leader's disk? */
 bool raft_throttle_holds(const struct raft *r, const struct raft_peer *origin)
 {
-	return r->self->space & RAFT_SPACE_BEHIND && !has_quota(r, origin);
+	return r->step.rationed && !has_quota(r, origin);
 }
 
 /* The leader has appended the proposal @e of @origin, although its disk is behind. */
@@ -64,5 +64,5 @@ void raft_throttle_renew(struct raft *r)
 	}
 	r->lead.throttled = false;
 	/* In this step, the leader's queued proposals get only their quota too. */
-	r->self->space |= RAFT_SPACE_BEHIND;
+	r->step.rationed = true;
 }
