@@ -17,6 +17,7 @@
 #include <linux/uio.h>
 
 #include "group/raft_group.h"
+#include "lib/alloc.h"
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
 
@@ -111,7 +112,7 @@ static ssize_t snapshot_read_iter(struct kiocb *iocb, struct iov_iter *to)
 	if (pos >= f->size || !n)
 		return 0;
 	n = min_t(u64, min_t(u64, n, RAFT_SNAPSHOT_BUF), f->size - pos);
-	buf = kvmalloc(n, GFP_KERNEL_ACCOUNT);
+	buf = raft_kvmalloc(n, GFP_KERNEL_ACCOUNT);
 	if (!buf)
 		return -ENOMEM;
 	ret = read_chunk(f, pos, buf, n);

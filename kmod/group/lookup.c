@@ -11,6 +11,7 @@
 #include <linux/slab.h>
 
 #include "evict.h"
+#include "lib/alloc.h"
 #include "raft_group.h"
 #include "owner.h"
 #include "lib/payload.h"
@@ -35,7 +36,7 @@ struct raft_lookup {
 
 static struct raft_lookup *lookup_new(void)
 {
-	struct raft_lookup *l = kvzalloc(sizeof(*l), GFP_KERNEL_ACCOUNT);
+	struct raft_lookup *l = raft_kvmalloc(sizeof(*l), GFP_KERNEL_ACCOUNT | __GFP_ZERO);
 
 	if (!l)
 		return NULL;

@@ -13,6 +13,7 @@
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
 
+#include "lib/alloc.h"
 #include "lib/payload.h"
 #include "raft_group.h"
 #include "owner.h"
@@ -106,7 +107,7 @@ static int replay_begin(struct raft_group *g, struct raft_image *img, u8 *meta,
 int raft_snapshot_replay(struct raft_group *g, u64 index, u8 *meta, u32 *len,
 			 u64 *term)
 {
-	struct raft_image *img = kvzalloc(raft_replay_size(), GFP_KERNEL_ACCOUNT);
+	struct raft_image *img = raft_kvmalloc(raft_replay_size(), GFP_KERNEL_ACCOUNT | __GFP_ZERO);
 	struct raft_wal_reader *rd = raft_wal_reader_new();
 	int err = -ENOMEM;
 	u64 next;

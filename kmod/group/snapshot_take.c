@@ -16,6 +16,7 @@
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
 
+#include "lib/alloc.h"
 #include "raft_group.h"
 #include "owner.h"
 #include "snapshot.h"
@@ -125,7 +126,7 @@ static int encode_once(struct raft_group *g, u64 index, bool replay,
 	if (!req)
 		return -ENOMEM;
 	req->snapshot.index = index;
-	req->meta = kvmalloc(RAFT_SNAPSHOT_META, GFP_KERNEL_ACCOUNT);
+	req->meta = raft_kvmalloc(RAFT_SNAPSHOT_META, GFP_KERNEL_ACCOUNT);
 	if (!req->meta)
 		err = -ENOMEM;
 	if (!err && replay)
@@ -196,7 +197,7 @@ static ssize_t read_from(struct taking *t, void *buf, loff_t *pos)
 
 static int take_file(struct taking *t)
 {
-	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL_ACCOUNT);
+	u8 *buf = raft_kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL_ACCOUNT);
 	loff_t pos = 0;
 	ssize_t n = 1;
 	int err = buf ? 0 : -ENOMEM;

@@ -11,13 +11,10 @@
 #include <linux/overflow.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
-#include <linux/vmalloc.h>
 
+#include "alloc.h"
 #include "core/raft_core.h"
 #include "payload.h"
-
-/* Above this size, contiguous pages are costly to allocate. */
-#define PAYLOAD_LARGE	((size_t)PAGE_SIZE << PAGE_ALLOC_COSTLY_ORDER)
 
 /* Below this size, allocating the data separately from the header gains nothing. */
 #define PAYLOAD_APART_MIN	1024
@@ -44,7 +41,7 @@ u32 raft_payload_footprint(u32 len)
 	if (len <= RAFT_PAYLOAD_CARVE_MAX)
 		return 2 * size;
 	/* vmalloc() also keeps a table of the pages. */
-	if (size > PAYLOAD_LARGE)
+	if (size > RAFT_ALLOC_LARGE)
 		return PAGE_ALIGN(size) + SZ_4K;
 	if (is_apart(len))
 		return sizeof(struct raft_payload) + roundup_pow_of_two(len);
@@ -68,16 +65,14 @@ static struct raft_payload *alloc(u32 len, bool apart, gfp_t gfp)
 {
 	struct raft_payload *p;
 	size_t size = struct_size(p, mem, len);
-	bool exact = size > PAYLOAD_LARGE && !gfpflags_allow_blocking(gfp);
+	bool exact = size > RAFT_ALLOC_LARGE && !gfpflags_allow_blocking(gfp);
 
 	if (apart)
 		p = alloc_apart(len, gfp);
 	else if (exact)
-		p = alloc_pages_exact(size, gfp);
-	else if (size > PAYLOAD_LARGE)
-		p = __vmalloc(size, gfp);
+		p = alloc_pages_exact(size, gfp & ~__GFP_KSWAPD_RECLAIM);
 	else
-		p = kvmalloc(size, gfp);
+		p = raft_kvmalloc(size, gfp);
 	if (!p)
 		return NULL;
 	refcount_set(&p->ref, 1);
@@ -95,7 +90,7 @@ static struct raft_payload *alloc(u32 len, bool apart, gfp_t gfp)
  * raft_payload_alloc - allocate a payload
  * @len: data length, at most RAFT_MAX_MSG_BYTES
  * @gfp: allocation flags.  A large payload uses vmalloc() if they allow sleeping, and contiguous
- *	pages otherwise
+ *	pages otherwise.  The caller then needs a fallback, because kswapd is not woken (alloc.h)
  *
  * Context: may sleep if @gfp allows it.
  * Return: a payload with one reference and uninitialized data, or NULL if out of memory.

@@ -20,6 +20,7 @@
 #include <linux/slab.h>
 
 #include "internal.h"
+#include "lib/alloc.h"
 #include "lib/payload.h"
 #include "lib/thread.h"
 #include "trace.h"
@@ -167,7 +168,7 @@ void raft_snapshot_verify_work(struct work_struct *work)
 {
 	struct raft_snapshots *s = container_of(work, struct raft_snapshots,
 						verify);
-	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
+	u8 *buf = raft_kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
 	struct raft_snapshot_sum sum = {};
 	struct raft_snapshot of = {};
 	struct raft_slot_file *slot;

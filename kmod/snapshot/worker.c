@@ -16,6 +16,7 @@
 #include <linux/slab.h>
 
 #include "internal.h"
+#include "lib/alloc.h"
 #include "lib/payload.h"
 #include "lib/thread.h"
 #include "trace.h"
@@ -238,7 +239,7 @@ static int slot_sum(struct raft_snapshots *s, struct raft_slot_file *slot,
 		    u32 *crc)
 {
 	const struct raft_snapshot *of = &slot->head.of;
-	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
+	u8 *buf = raft_kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
 	int err = buf ? 0 : -ENOMEM;
 	u64 at, n;
 
@@ -315,7 +316,7 @@ static void install_snapshot(struct raft_snapshots *s, const struct raft_snapsho
 {
 	struct raft_slot_file *slot = raft_snapshots_other(s);
 	u64 len = min_t(u64, of->total, RAFT_SNAPSHOT_META);
-	u8 *meta = kvmalloc(len, GFP_KERNEL);
+	u8 *meta = raft_kvmalloc(len, GFP_KERNEL);
 	u32 image = 0;
 	int err = -ENOMEM;
 

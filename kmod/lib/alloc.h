@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * alloc.h - large buffers that leave other programs' page cache alone.
+ */
+#ifndef _RAFT_LIB_ALLOC_H
+#define _RAFT_LIB_ALLOC_H
+
+#include <linux/mm.h>
+#include <linux/slab.h>
+#include <linux/vmalloc.h>
+
+/* Above this size, contiguous pages are costly to allocate. */
+#define RAFT_ALLOC_LARGE	((size_t)PAGE_SIZE << PAGE_ALLOC_COSTLY_ORDER)
+
+/*
+ * Use this instead of kvmalloc() for a buffer that a running node allocates repeatedly.  kvmalloc()
+ * first asks for contiguous pages.  If memory is fragmented, each attempt wakes kswapd, which then
+ * evicts page cache in vain.  For a large buffer, @gfp must allow sleeping.  Free with kvfree().
+ */
+static inline void *raft_kvmalloc(size_t size, gfp_t gfp)
+{
+	return size > RAFT_ALLOC_LARGE ? __vmalloc(size, gfp) : kvmalloc(size, gfp);
+}
+
+#endif /* _RAFT_LIB_ALLOC_H */
