@@ -43,11 +43,8 @@
  * is in bytes because one packet may hold many datagrams.
  */
 #define RX_BYTES	RAFT_RCVBUF
-/*
- * Pause after RX_BYTES of a flood, in microseconds, so that this real-time thread does not starve
- * normal tasks.  It is shorter than any heartbeat interval.
- */
-#define RX_REST		500
+#define REST_US		500	/* shorter than any heartbeat interval */
+#define BUSY_MAX_NS	(50 * NSEC_PER_MSEC)	/* so that resting costs at most 2 % */
 /* A healthy disk needs this much queue for its full speed, however small Memory is. */
 #define UNWRITTEN_MIN	(16 << 20)
 #define TICK_BUDGET	16	/* steps for RAFT_UP_AGAIN per pass */
@@ -414,6 +411,16 @@ static bool receive_messages(struct raft_owner *o, struct raft_net_in *in)
 	return !in->more || o->taken >= RX_BYTES;
 }
 
+/*
+ * Pause, so that this real-time thread does not starve the other tasks on its CPU.  It does so
+ * after RX_BYTES of a flood, and after BUSY_MAX_NS of unbroken work from any source.
+ */
+static void owner_rest(struct raft_owner *o)
+{
+	usleep_range_state(REST_US, 2 * REST_US, TASK_IDLE);
+	o->busy_since = 0;
+}
+
 /* Run one pass.  Outgoing messages are flushed after each phase, so that they share packets. */
 static void owner_pass(struct raft_owner *o)
 {
@@ -428,6 +435,7 @@ static void owner_pass(struct raft_owner *o)
 
 	/* Receive messages, up to the budget. */
 	o->began = ktime_get_ns();
+	o->busy_since = o->busy_since ?: o->began;
 	deadlines = receive_messages(o, &in);
 	raft_net_flush(o->ep);
 	raft_fault_late(o);
@@ -456,7 +464,7 @@ static void owner_pass(struct raft_owner *o)
 		return;
 	o->taken = 0;
 	if (in.more)
-		usleep_range_state(RX_REST, 2 * RX_REST, TASK_IDLE);
+		owner_rest(o);
 }
 
 /* Is a snapshot worker running?  It needs the owner thread, and cannot freeze until it is done. */
@@ -509,7 +517,10 @@ static int owner_thread(void *arg)
 
 	set_freezable();
 	while (!kthread_should_stop()) {
-		raft_thread_sleep(&o->thread);
+		if (raft_thread_sleep(&o->thread))
+			o->busy_since = 0;
+		else if (o->busy_since && o->began - o->busy_since >= BUSY_MAX_NS)
+			owner_rest(o);
 		owner_freeze(o);
 		owner_pass(o);
 		cond_resched();

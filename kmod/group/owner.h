@@ -135,6 +135,7 @@ struct raft_group_priv {
  * @late_ms: fault hook: time to sleep after reading the sockets
  * @late_applied_ms: fault hook: time to sleep after the next step that applies entries
  * @began: ktime ns before this pass read the sockets
+ * @busy_since: @began of the first pass since the thread last slept, or 0 before that pass
  * @up: the update returned by the last step
  * @msg: the message that is being handled
  * @change: buffer for the membership change of an address override
@@ -155,6 +156,7 @@ struct raft_owner {
 	u32 late_ms;
 	u32 late_applied_ms;
 	u64 began;
+	u64 busy_since;
 	struct raft_update up;
 	const struct raft_msg *msg;
 	struct raft_change change;

@@ -66,8 +66,8 @@ MODULE_PARM_DESC(realtime_io, "nodes started from now on write their logs in the
  * @task: the thread
  *
  * The default is the highest priority.  Otherwise, a busy real-time process could starve the
- * thread, and a leader would lose its leadership.  A packet flood cannot make the owner monopolize
- * a CPU, because the owner pauses under load (RX_REST in group/owner.c).
+ * thread, and a leader would lose its leadership.  Neither packets nor programs can make the owner
+ * monopolize a CPU, because it pauses under load: see owner_rest() in group/owner.c.
  *
  * Context: may sleep.
  */
@@ -142,17 +142,22 @@ void raft_thread_wake(struct raft_thread *t)
  * @t: the thread
  *
  * Context: the thread itself, before it checks for work.
+ * Return: false if work was already waiting.
  */
-void raft_thread_sleep(struct raft_thread *t)
+bool raft_thread_sleep(struct raft_thread *t)
 {
+	bool idle;
+
 	/* Set the state before testing the bit.  Pairs with raft_thread_wake(). */
 	set_current_state(TASK_IDLE);
-	if (!test_bit(THREAD_WORK, &t->flags) && !kthread_should_stop())
+	idle = !test_bit(THREAD_WORK, &t->flags);
+	if (idle && !kthread_should_stop())
 		schedule();
 	__set_current_state(TASK_RUNNING);
 	/* Clear the bit before checking the queues, so that new work sets it again. */
 	clear_bit(THREAD_WORK, &t->flags);
 	smp_mb__after_atomic(); /* pairs with the first barrier in raft_thread_wake() */
+	return idle;
 }
 
 /**

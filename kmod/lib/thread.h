@@ -71,7 +71,7 @@ void raft_thread_set_realtime(struct task_struct *task);
 int raft_thread_set_io_class(struct kthread_worker *worker);
 
 /* The thread itself. */
-void raft_thread_sleep(struct raft_thread *t);
+bool raft_thread_sleep(struct raft_thread *t);
 void raft_thread_again(struct raft_thread *t);
 void raft_thread_answer(struct raft_thread *t);
 void raft_thread_take(struct raft_thread *t, unsigned long *buckets);
