@@ -34,7 +34,7 @@ REACHES_IN = {"dev/fault.c"}
 # Tests, lists of files, and the tracepoints, which all floors call.
 NO_FLOOR = re.compile(r"kmod/(tests/|units/|trace)")
 # Only a build with fault hooks or mutants has objects for these.
-OPTIONAL = re.compile(r"kmod/(\w+/fault|core/invariants)\.c|tools/sim/mutant\.c")
+OPTIONAL = re.compile(r"kmod/\w+/fault\.c|tools/sim/mutant\.c")
 # The environment of the pure folders: raft_env.h.
 OUT_OF_CORE = {"raft_payload_get", "raft_payload_put", "raft_payload_bytes", "raft_crc32c",
                "raft_payload_equal", "raft_payload_may_use_reserve"}

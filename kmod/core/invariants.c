@@ -2,7 +2,9 @@
 /*
  * invariants.c - consistency checks on the state of one node.
  *
- * Test builds and the simulator run these checks after every step, so they must be cheap.
+ * Test builds and the simulator run these checks after every step, and the production module runs
+ * them periodically, so they must be cheap.
+ *
  * Invariants that span several nodes are checked by the simulator.
  */
 #include "raft_env.h"

@@ -311,6 +311,8 @@ static void step_deadline(struct raft_group_priv *p)
 	}
 	while (p->again && budget--)
 		step_tick(p, p->owner->began);
+	if (unlikely(now >= p->self_check_at))
+		raft_self_check(p, now);
 	/* A deadline that expired during this pass needs another pass: the timer fires once. */
 	if (p->again || (p->owner->began < p->deadline && p->deadline <= now))
 		raft_wakeup_resched(&p->wakeup);

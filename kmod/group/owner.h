@@ -60,6 +60,7 @@
  * @full: tracks whether the log is full
  * @flows_at: jiffies when the statistics of the transfers were last published
  * @seeded_at: jiffies when @core last got random bits
+ * @self_check_at: ktime ns of the next raft_self_check(), or U64_MAX once a check has failed
  * @slow_told_at: ktime ns of the last warning about a slow disk, or 0
  * @drop_quiet_until: earliest time of the next warning that the gate drops a group's packets
  * @lapses_told: number of gate lapses already logged or suppressed
@@ -102,6 +103,7 @@ struct raft_group_priv {
 	struct raft_full full;
 	u64 flows_at;
 	u64 seeded_at;
+	u64 self_check_at;
 	u64 slow_told_at;
 	u64 drop_quiet_until;
 	u64 lapses_told;
@@ -185,6 +187,7 @@ struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
 				  u16 port, u32 families);
 void raft_owner_put(struct raft_owner *o);
 int raft_owner_attach(void *priv);
+void raft_self_check(struct raft_group_priv *p, u64 now);
 int raft_owner_elect(struct raft_group_priv *p);
 int raft_owner_detach(void *priv);
 

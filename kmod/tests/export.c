@@ -146,6 +146,7 @@ EXPORT_SYMBOL_GPL(raft_evict_is_duplicate);
 EXPORT_SYMBOL_GPL(raft_evict_forget);
 EXPORT_SYMBOL_GPL(raft_evict_pass);
 EXPORT_SYMBOL_GPL(raft_snapshot_check_sent);
+EXPORT_SYMBOL_GPL(raft_self_check);
 EXPORT_SYMBOL_GPL(raft_update_execute);
 EXPORT_SYMBOL_GPL(raft_fence_init);
 EXPORT_SYMBOL_GPL(raft_fence_arm);

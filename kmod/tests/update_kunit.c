@@ -4,6 +4,7 @@
  */
 #include <kunit/test.h>
 
+#include "core/internal.h"
 #include "group/owner.h"
 #include "group/update.h"
 #include "lib/clock.h"
@@ -67,8 +68,7 @@ static void raft_update_test_vote(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, keeps_lease(test, RAFT_MSG_VOTE_RESP, 0));
 }
 
-/* A whole joint change fits into one pass.  After it the new voters can elect one of them. */
-static void raft_update_test_second_voter(struct kunit *test)
+static void add_core(struct kunit *test, struct raft_group_priv *p)
 {
 	static const struct raft_config cfg = {
 		.id = 1, .n_members = 2, .members = { { .id = 1 }, { .id = 2 } },
@@ -76,14 +76,22 @@ static void raft_update_test_second_voter(struct kunit *test)
 		.max_inflight = 1, .max_inflight_bytes = 1, .max_batch = 1,
 		.max_batch_bytes = 4096, .max_chunk = 4096, .max_uncommitted = 4096,
 	};
-	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
-	struct raft_group_priv *p = new_leader(test);
-	struct raft_extent *table[4] = {};
+	struct raft_extent **table = kunit_kcalloc(test, 4, sizeof(*table), GFP_KERNEL);
 
 	p->core = kunit_kzalloc(test, raft_size(), GFP_KERNEL);
-	KUNIT_ASSERT_NOT_NULL(test, up);
+	KUNIT_ASSERT_NOT_NULL(test, table);
 	KUNIT_ASSERT_NOT_NULL(test, p->core);
-	KUNIT_ASSERT_EQ(test, raft_init(p->core, &cfg, 0, 0, table, ARRAY_SIZE(table)), 0);
+	KUNIT_ASSERT_EQ(test, raft_init(p->core, &cfg, 0, 0, table, 4), 0);
+}
+
+/* A whole joint change fits into one pass.  After it the new voters can elect one of them. */
+static void raft_update_test_second_voter(struct kunit *test)
+{
+	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
+	struct raft_group_priv *p = new_leader(test);
+
+	KUNIT_ASSERT_NOT_NULL(test, up);
+	add_core(test, p);
 	p->g->pub.conf.m[0].id = 1;
 	p->g->fence.until = U64_MAX;
 	up->flags = RAFT_UP_CONFIG;
@@ -146,6 +154,28 @@ static void raft_update_test_failed(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->result, -ECANCELED);
 }
 
+static void raft_update_test_self_check(struct kunit *test)
+{
+	struct raft_group_priv *p = new_leader(test);
+
+	add_core(test, p);
+	raft_printk_init(&p->printk);
+	p->g->settings.election_timeout_ms = 1000;
+	raft_self_check(p, 1);
+	KUNIT_EXPECT_EQ(test, p->self_check_at, 1 + NSEC_PER_SEC);
+	p->core->applied++;
+	p->requests.failed = true;
+	raft_self_check(p, p->self_check_at);
+	KUNIT_EXPECT_EQ(test, p->printk.queued, 0);
+	p->requests.failed = false;
+	raft_self_check(p, p->self_check_at);
+	raft_printk_flush(&p->printk);
+	KUNIT_EXPECT_EQ(test, p->printk.queued, 1);
+	KUNIT_EXPECT_NOT_NULL(test, strstr(p->printk.line[0].text, "above the commit index"));
+	KUNIT_EXPECT_EQ(test, p->self_check_at, U64_MAX);
+	KUNIT_EXPECT_FALSE(test, p->core->failed || p->requests.failed);
+}
+
 static struct kunit_case raft_update_cases[] = {
 	KUNIT_CASE(raft_update_test_hand_over),
 	KUNIT_CASE(raft_update_test_vote),
@@ -153,6 +183,7 @@ static struct kunit_case raft_update_cases[] = {
 	KUNIT_CASE(raft_update_test_read_lost),
 	KUNIT_CASE(raft_update_test_room),
 	KUNIT_CASE(raft_update_test_failed),
+	KUNIT_CASE(raft_update_test_self_check),
 	{}
 };
 

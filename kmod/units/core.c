@@ -27,6 +27,7 @@
 #include "core/image_apply.c"
 #include "core/incarnation.c"
 #include "core/init.c"
+#include "core/invariants.c"
 #include "core/leader.c"
 #include "core/lease.c"
 #include "core/link_quality.c"

@@ -66,7 +66,7 @@ class Mutant(NamedTuple):
 
 def all_mutants() -> Iterator[Mutant]:
     for folder in "core", "format", "transport":
-        # invariants.c is a test's checker, and not in the production module.
+        # invariants.c only observes, so a weaker check changes no outcome.
         for path in sorted(p for p in TOP.glob(f"kmod/{folder}/*.c") if p.stem != "invariants"):
             code = NOT_CODE.sub(lambda m: re.sub(".", " ", m[0]), path.read_text())
             for body in BODY.finditer(code):
