@@ -15,6 +15,7 @@
 #include "format/wire.h"
 #include "group/evict.h"
 #include "group/full.h"
+#include "group/owner.h"
 #include "group/raft_group.h"
 #include "group/reports.h"
 #include "lib/payload.h"

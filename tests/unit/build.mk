@@ -31,7 +31,7 @@ WAL_SRC := $(filter-out %/fault.c,$(wildcard kmod/wal/*.c)) kmod/lib/payload.c \
 	kmod/lib/service_record.c $(wildcard tests/unit/kernel/*.c)
 WAL_STAND_INS := $(addprefix $(B)/unit/kernel/,$(filter-out linux/types.h,$(sort $(shell \
 	sed -nE 's/^.include <((linux|net)\/.*)>.*/\1/p' kmod/wal/*.[ch] kmod/lib/payload.[ch] \
-	kmod/lib/thread.h))))
+	kmod/lib/alloc.h kmod/lib/thread.h))))
 $(WAL_STAND_INS):
 	@mkdir -p $(@D)
 	@echo '#include "kernel.h"' >$@

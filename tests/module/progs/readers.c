@@ -70,7 +70,7 @@ static void watch(const char *pid, int seconds)
 
 int main(int argc, char **argv)
 {
-	struct raft_ioc_attach attach = { .size = sizeof(attach) };
+	struct raft_ioc_name attach = { .size = sizeof(attach) };
 	int count = argc == 5 ? atoi(argv[2]) : 0;
 	pthread_attr_t attr;
 	pthread_t thread;
