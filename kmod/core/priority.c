@@ -48,6 +48,9 @@ void raft_priority_note_write(struct raft *r)
 /* Return the priority for a heartbeat reply. */
 u32 raft_priority_reported(const struct raft *r)
 {
+	/* The node cannot campaign yet, so a transfer to it would only pause the proposals. */
+	if (raft_evicts_unapplied(r))
+		return 0;
 	if (write_is_slow(r) || !disk_was_fast_for(r, r->priority.suspension))
 		return 0;
 	return r->cfg.priority;
