@@ -111,8 +111,12 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 	struct ctl_service service;
 
 	ctl_service_look(snap, &service);
-	if (service.exists || !snap->st.snapshot)
+	if (service.exists)
 		return service.owns_log;
+	if (!snap->st.snapshot) {
+		ctl_service_inspect(snap, &service);
+		return service.owns_log;
+	}
 	/*
 	 * raftctl lead does not run on this node.  Assume that it runs elsewhere in the group if
 	 * any member reports its fitness to lead.
@@ -322,7 +326,8 @@ static void counters_print(FILE *out, const struct raft_ioc_status *st)
 			(unsigned long long)st->conflicts);
 	if (st->dup_id_seen)
 		fprintf(out,
-			"  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n",
+			"  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n"
+			"         this may be past: the alarm stays until this node is restarted\n",
 			st->node_id, (unsigned long long)st->dup_id_seen);
 	if (st->pending)
 		fprintf(out, "  pending  %u proposals of this node\n", st->pending);
@@ -488,6 +493,8 @@ static void timeouts_warn(FILE *out, const struct ctl_snapshot *snap)
 				     other, sizeof(other));
 		fprintf(out, "  WARNING  election timeouts differ: %s here, %s at node %u\n",
 			own, other, p->id);
+		if (!ctl_heard(snap, p))
+			fputs("           as of the last contact with that node\n", out);
 	}
 }
 
@@ -530,7 +537,7 @@ static void paths_print(FILE *out, const struct ctl_snapshot *snap)
 	char path[CTL_PATH_LEN];
 
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
-		if (ctl_path(p, path))
+		if (ctl_path(p, NULL, path))
 			fprintf(out, "  path     to node %u: %s\n", p->id, path);
 		/* Do not suggest a larger log if the member's disk is full: it would not help. */
 		if (p->log_size_needed && !(p->flags & RAFT_PEER_DISK_FULL))

@@ -22,7 +22,8 @@ extern const struct ctl_command ctl_wait_applied_command;
 
 /* path.c */
 #define CTL_PATH_LEN	160
-bool ctl_path(const struct raft_ioc_peer *p, char buf[CTL_PATH_LEN]);
+bool ctl_path(const struct raft_ioc_peer *p, const struct raft_ioc_peer *before,
+	      char buf[CTL_PATH_LEN]);
 
 /* others.c */
 int ctl_others(const struct ctl_snapshot *snap, bool json);

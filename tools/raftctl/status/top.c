@@ -23,12 +23,12 @@
 #define LOOK_NS		(100 * RAFT_NS_PER_MS)
 #define LINE_LEN	256
 
-/* A watched group, with its commit index at the last redraw. */
+/* A watched group, with its status at the last redraw. */
 struct group {
 	char name[RAFT_NAME_LEN];
 	int fd;			/* -1 while the group is stopped */
 	struct ctl_watch watch;
-	uint64_t commit;
+	struct ctl_snapshot before;
 	uint64_t drawn;		/* time of the last redraw */
 	double rate;		/* commits per second; negative if unknown */
 };
@@ -152,7 +152,7 @@ static void members_put(struct top *t, const struct group *g)
 	if (ctl_failed_voters(snap, voters, sizeof(voters)))
 		put_line(t, CTL_BAD, "  %s", voters);
 	for (i = 0; i < snap->st.n_peers; i++)
-		if (ctl_path(&snap->peers[i], path))
+		if (ctl_path(&snap->peers[i], ctl_peer(&g->before, snap->peers[i].id), path))
 			put_line(t, CTL_PLAIN, "  to node %u: %s", snap->peers[i].id, path);
 	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
 		put_line(t, CTL_PLAIN,
@@ -163,23 +163,25 @@ static void members_put(struct top *t, const struct group *g)
 static void group_put(struct top *t, struct group *g, uint64_t now)
 {
 	const struct raft_ioc_status *st = &g->watch.snap.st;
+	uint64_t elapsed = now - g->drawn, commit = g->before.st.commit;
 
 	if (g->fd < 0) {
 		put_line(t, CTL_BAD, "group %s does not run here any more", g->name);
 		return;
 	}
-	if (now - g->drawn >= LOOK_NS) {
-		g->rate = !g->drawn || st->commit < g->commit ? -1 :
-			  (double)(st->commit - g->commit) * RAFT_NS_PER_S / (now - g->drawn);
-		g->commit = st->commit;
-		g->drawn = now;
-	}
+	if (elapsed >= LOOK_NS)
+		g->rate = !g->drawn || st->commit < commit ? -1 :
+			  (double)(st->commit - commit) * RAFT_NS_PER_S / elapsed;
 	head_put(t, g);
 	if (st->n_peers)
 		members_put(t, g);
 	else
 		put_line(t, CTL_BAD,
 			 "  not a member yet: raftctl join here, or member add at a member");
+	if (elapsed >= LOOK_NS) {
+		g->before = g->watch.snap;
+		g->drawn = now;
+	}
 }
 
 /* A stopped group may restart, so try to attach at every poll. */
@@ -192,6 +194,7 @@ static void group_look(struct group *g, uint64_t now)
 		g->fd = raft_ioc_open_for(g->name, O_RDONLY);
 		ret = g->fd < 0 ? g->fd : raft_ioc_attach(g->fd, g->name);
 		memset(&g->watch, 0, sizeof(g->watch));
+		memset(&g->before, 0, sizeof(g->before));
 		g->drawn = 0;
 	}
 	if (!ret)
@@ -329,7 +332,7 @@ static void once_show(struct top *t)
 	groups_look(t);
 	end = raft_clock_ns() + t->interval;
 	for (i = 0; i < t->n; i++) {
-		t->groups[i].commit = t->groups[i].watch.snap.st.commit;
+		t->groups[i].before = t->groups[i].watch.snap;
 		t->groups[i].drawn = raft_clock_ns();
 	}
 	while (raft_clock_ns() < end) {
