@@ -13,6 +13,9 @@
  */
 #define FIRST_DATE_MS	1000000000000ULL
 
+/* One line cannot say which of two logs may be discarded. */
+#define KEEP_LOGS	"Keep both logs, and see Documentation/operate/alarms.rst"
+
 static const struct {
 	const char *word;
 	const char *cause;
@@ -20,15 +23,15 @@ static const struct {
 } alarms[] = {
 	[RAFT_ALARM_HISTORY] = {
 		"history", "has another history",
-		"stop the node with the wrong log, move its log and snapshots away, and start it",
+		KEEP_LOGS,
 	},
 	[RAFT_ALARM_MEMBERS] = {
 		"members", "began with other members",
-		"give the wrong node the first [Peer] list, or none if it joins, and a new log",
+		"compare their [Peer] lists. " KEEP_LOGS,
 	},
 	[RAFT_ALARM_DIVERGED] = {
 		"diverged", "has committed other entries",
-		"was a disk restored? Save raftctl tail of both nodes, then give one a new log",
+		"was a disk restored? " KEEP_LOGS,
 	},
 	[RAFT_ALARM_DUPLICATE] = {
 		"duplicate", "was started twice",

@@ -214,8 +214,8 @@ static void no_path(const struct ctl_snapshot *snap, const struct raft_ioc_peer 
 			len += sprintf(ids + len, "%s%u", n++ ? ", " : "", snap->peers[i].id);
 	h->is_cause = true;
 	trouble(h, "NO PATH",
-		"it receives nothing from node%s %s, which matters once the leader fails: open its UDP port %u to all members",
-		n > 1 ? "s" : "", ids, p->port);
+		"it receives nothing from node%s %s, which matters once the leader fails: open its UDP port %u to all members. If it is open, restart node %u, which may remember an earlier start",
+		n > 1 ? "s" : "", ids, p->port, p->id);
 }
 
 static void bad_link(const struct raft_ioc_peer *p, struct ctl_health *h)

@@ -81,7 +81,8 @@ static void alarmed(const struct ctl_watch *w, struct ctl_health *h)
 		trouble(h, "ALARM", "node %u %s: see raftctl status", st->alarm_node,
 			ctl_alarm_cause(st->alarm));
 	else if (st->dup_id_seen)
-		trouble(h, "ALARM", "another machine uses its node id: stop one of them");
+		trouble(h, "ALARM",
+			"another machine uses its node id, or has done so: stop one of them, then restart the node to clear the alarm");
 }
 
 static void own_disk_full(const struct ctl_watch *w, struct ctl_health *h)

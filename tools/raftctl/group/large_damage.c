@@ -29,9 +29,9 @@ bool ctl_large_damage_tell(const struct raft_conf *conf, const char *path, int f
 	raft_disk_boot(&s, 0, &state);
 	if (!raft_disk_lost_commit(&state) || total <= conf->settings.memory)
 		return false;
-	ctl_warn("%s: %s is damaged, so the node must load it whole, which would take over half of the available memory.  The log is unchanged",
+	ctl_warn("%s: %s is damaged, so the node may have to load it whole, which would take over half of the available memory.  The log is unchanged",
 		 conf->name, path);
-	ctl_warn("%s: to start the node, set Memory = %juM in its configuration.  It can take twice that much RAM, so free some first",
+	ctl_warn("%s: to start the node, set Memory = %juM in its configuration.  It can take twice that much RAM, so free some first, and lower Memory again once the node has caught up",
 		 conf->name, (uintmax_t)(total >> 20) + 1);
 	ctl_warn("%s: only if the other nodes have a leader without this node can a new log catch up instead: see Documentation/runbooks/replace-disk.rst",
 		 conf->name);

@@ -61,6 +61,11 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 /* Is @word a path that depends on the working directory?  @first: it names the program. */
 static bool is_relative(const char *word, bool first)
 {
+	size_t digits = strspn(word, "0123456789"), arrows = strspn(word + digits, "<>");
+
+	/* Skip a redirection operator. */
+	if (arrows)
+		word += digits + arrows;
 	if (first)
 		return strchr(word, '/') && !strchr("/$~`", *word);
 	return (!strncmp(word, "./", 2) || !strncmp(word, "../", 3)) && !access(word, F_OK);
@@ -74,6 +79,9 @@ static void warn_unless_executable(const char *option, const char *command)
 	snprintf(file, sizeof(file), "%.*s", (int)strcspn(command, " \t;&|<>"), command);
 	if (*file == '/' && !strpbrk(file, "$`*?[\\'\"") && access(file, X_OK))
 		ctl_warn("%s: %s: %s: this node will not be fit", option, file, strerror(errno));
+	if (strstr(command, "/dev/tcp/") && !strstr(command, "bash"))
+		ctl_warn("%s: /bin/sh runs the command, but only bash has /dev/tcp: use bash -c",
+			 option);
 }
 
 static int shell_command_check(const char *option, const char *command)
