@@ -17,6 +17,7 @@ LEVEL = r"(?:pr_(?:warn|err|crit)\w*\(|LOGLEVEL_(?:WARNING|ERR|CRIT),|\btell\(p,
 KINDS = [
     ("alert_fires", "tools/dist/monitoring/alerts.yml", r"- alert: (\w+)",
      r"alert_fires \S+ (\w+)"),
+    ("alert_ends", "tools/dist/monitoring/alerts.yml", r"- alert: (\w+)", r"alert_ends \S+ (\w+)"),
     ("status_says", "tools/raftctl/status/status*.c tools/raftctl/common/alarm.c "
      "tools/raftctl/common/moved.c",
      r'"  (?!ALARM +node %u %s)([A-Z]{3,} [^"]*)"',

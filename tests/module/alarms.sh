@@ -22,7 +22,11 @@ alert_fires() {
 	echo "${*:2}" >"$dir/alert"
 	cp "$TMP/metrics.$1" "$dir/before"
 	ctl "$1" metrics >"$dir/after"
+	ln -sfn "$dir" "$TMP/fired.$1.$2"
 }
+
+# alert_ends I ALERT: the alert that alert_fires saw last must end if node I's current metrics last.
+alert_ends() { ctl "$1" metrics >"$TMP/fired.$1.$2/repaired"; }
 alert_quiet() { alert_fires "$1" "!$2" "${@:3}"; }
 
 # diagnosed I NODE 'WORD' 'REGEX': waits until raftctl top on node I shows WORD for NODE. The

@@ -4,7 +4,8 @@
 
 Prometheus sees the scrape before the fault for ten minutes, then the scrape after the fault for ten
 minutes, in which counters of bytes keep their rate. The alert must fire only in the second period,
-or never if its name begins with "!". TAP on stdout."""
+or never if its name begins with "!". If alert_ends has added a scrape after the repair, the alert
+must end within twenty more minutes. TAP on stdout."""
 
 import json
 import re
@@ -14,28 +15,34 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 MINUTES = 10
+PERIODS = {"before": MINUTES, "after": MINUTES, "repaired": 2 * MINUTES}
 
 
 def samples(path: Path) -> dict[str, str]:
     return dict(re.findall(r"^(\w\S*) (\S+)$", path.read_text(), re.M))
 
 
-def values(name: str, before: dict[str, str], after: dict[str, str]) -> str:
-    if "_bytes_total" in name and name in before and name in after:
-        step = max(int(after[name]) - int(before[name]), 0)
-        return f"{before[name]}+0x{MINUTES - 1} {after[name]}+{step}x{MINUTES - 1}"
-    return " ".join(s.get(name, "stale") for s in (before, after) for _ in range(MINUTES))
+def values(name: str, scrapes: list[dict[str, str]]) -> str:
+    periods = []
+    for before, now, minutes in zip([scrapes[0], *scrapes], scrapes, PERIODS.values()):
+        if "_bytes_total" in name and name in before and name in now:
+            step = max(int(now[name]) - int(before[name]), 0)
+            periods.append(f"{now[name]}+{step}x{minutes - 1}")
+        else:
+            periods += [now.get(name, "stale")] * minutes
+    return " ".join(periods)
 
 
 def input_series(record: Path) -> list[dict[str, str]]:
-    scrapes = samples(record / "before"), samples(record / "after")
-    return [{"series": name, "values": values(name, *scrapes)} for name in scrapes[0] | scrapes[1]]
+    scrapes = [samples(record / period) for period in PERIODS if (record / period).exists()]
+    names = {name for scrape in scrapes for name in scrape}
+    return [{"series": name, "values": values(name, scrapes)} for name in sorted(names)]
 
 
-def expectation(alert: str, minute: int, fired: bool) -> dict[str, object]:
+def expectation(alert: str, minute: int, fired: bool, since: str = "1h") -> dict[str, object]:
     name, *labels = alert.split()
     selector = re.sub(r"=([^,]*)", r'="\1"', ",".join([f"alertname={name}", *labels]))
-    return {"expr": f'max(max_over_time(ALERTS{{{selector},alertstate="firing"}}[1h]))',
+    return {"expr": f'max(max_over_time(ALERTS{{{selector},alertstate="firing"}}[{since}]))',
             "eval_time": f"{minute}m",
             "exp_samples": [{"labels": "{}", "value": 1}] if fired else []}
 
@@ -43,15 +50,18 @@ def expectation(alert: str, minute: int, fired: bool) -> dict[str, object]:
 def judge(record: Path) -> bool:
     alert = (record / "alert").read_text().strip()
     fires, alert = not alert.startswith("!"), alert.lstrip("!")
+    tests = [expectation(alert, MINUTES - 1, False), expectation(alert, 2 * MINUTES - 1, fires)]
+    outcome = "fires" if fires else "is quiet"
+    if (record / "repaired").exists():
+        tests.append(expectation(alert, sum(PERIODS.values()) - 1, False, "2m"))
+        outcome += ", and ends"
     (record / "test.yml").write_text(json.dumps({
         "rule_files": [str(TOP / "tools/dist/monitoring/alerts.yml")],
         "tests": [{"interval": "1m", "input_series": input_series(record),
-                   "promql_expr_test": [expectation(alert, MINUTES - 1, False),
-                                        expectation(alert, 2 * MINUTES - 1, fires)]}]}))
+                   "promql_expr_test": tests}]}))
     run = subprocess.run([TOP / "tools/lab/promtool.sh", "test", "rules", record / "test.yml"],
                          capture_output=True, text=True, check=False)
-    print("not ok" if run.returncode else "ok", f"- alert {alert}",
-          "fires" if fires else "is quiet")
+    print("not ok" if run.returncode else "ok", f"- alert {alert}", outcome)
     if run.returncode:
         print(re.sub(r"(?m)^", "# ", run.stdout + run.stderr))
     return not run.returncode

@@ -23,6 +23,13 @@ t_alarm_partition() {
 	alert_fires $follower RaftNoLeader node=$follower
 	raft_down g $follower
 	alert_fires $follower RaftGroupStopped node=$follower
+	mend $follower
+	raft_up g $follower
+	passes "$leader" --cluster --timeout 60s
+	alert_ends "$leader" RaftMemberSilent
+	alert_ends "$leader" RaftOneFailureLeft
+	alert_ends $follower RaftNoLeader
+	alert_ends $follower RaftGroupStopped
 }
 t "a node is cut off, and then stopped" t_alarm_partition
 
@@ -42,6 +49,8 @@ t_alarm_starved() {
 		at_least $follower timer_late_max_ns 3000000000 || fail "timer_late_max_ns misses the stall"
 		alert_fires $follower RaftTimersLate node=$follower
 	done
+	sleep 5
+	alert_ends $follower RaftTimersLate
 }
 t "a thread is starved twice" t_alarm_starved
 
@@ -53,11 +62,17 @@ t_alarm_lag() {
 	raft_up g $follower
 	top_says "$leader" $follower 'LAGS'
 	alert_fires "$leader" RaftMemberLags peer=$follower
+	echo undrop >"$(hooks "$leader")"
+	raft_level g 1 2 3
+	passes "$leader" --strict --timeout 30s
+	alert_ends "$leader" RaftMemberLags
 }
 t "a follower answers heartbeats but gets no entries" t_alarm_lag
 
 t_alarm_disk() {
+	local table
 	part t1 20 4
+	table=$(dmsetup table t1)
 	RAFT_LOG=/dev/mapper/t1 cluster g 1
 	scrape 1
 	dmsetup suspend --noflush --nolockfs t1
@@ -74,8 +89,29 @@ t_alarm_disk() {
 	klog_gets 'the log failed at byte'
 	klog_gets 'and takes no further part'
 	alert_fires 1 RaftNodeFailed node=1
+	raft_down g 1
+	dmsetup load t1 --table "$table"
+	dmsetup resume t1
+	raft_up g 1
+	alert_ends 1 RaftNodeFailed
+	alert_ends 1 RaftDiskSlow
 }
 t "a disk hangs, and then fails" t_alarm_disk 1
+
+t_alarm_one_slow_write() {
+	part t1 20 4
+	RAFT_LOG=/dev/mapper/t1 cluster g 1
+	scrape 1
+	dmsetup suspend --noflush --nolockfs t1
+	ctl 1 propose -g g slow &
+	sleep 1
+	dmsetup resume t1
+	wait $!
+	alert_fires 1 RaftDiskSlow node=1
+	alert_ends 1 RaftDiskSlow
+	at_least 1 disk_last_ns 500000000 || fail "a later write has ended the alert"
+}
+t "the alert for a slow write ends although the group writes no more" t_alarm_one_slow_write 1
 
 t_alarm_full() {
 	cluster g 1 -s 4M
@@ -89,6 +125,10 @@ t_alarm_full() {
 	top_says 1 1 'LOG FULL'
 	klog_gets 'is full: proposals are refused'
 	alert_fires 1 RaftLogFull node=1
+	ctl 1 set g RetainEntries=1
+	until_true ctl 1 propose -g g room
+	alert_ends 1 RaftLogFills
+	alert_ends 1 RaftLogFull
 }
 t "a log fills up" t_alarm_full 1
 
@@ -104,6 +144,9 @@ t_alarm_lacks() {
 	top_says $follower $follower 'LACKS'
 	klog_gets "node $follower: the log is damaged at entry [0-9]+, byte"
 	alert_fires $follower RaftEntriesMissing node=$follower
+	mend $follower
+	passes $follower --strict --timeout 60s
+	alert_ends $follower RaftEntriesMissing
 }
 t "a node has damaged entries" t_alarm_lacks
 
@@ -156,5 +199,7 @@ t_alarm_metrics_old() {
 	ctl() { echo "node_textfile_mtime_seconds{file=\"$file\"} 600"; }
 	scrape 1
 	alert_fires 1 RaftMetricsOld
+	ctl() { echo "node_textfile_mtime_seconds{file=\"$file\"} 2400"; }
+	alert_ends 1 RaftMetricsOld
 }
 t "the file of metrics is no longer written" t_alarm_metrics_old 1

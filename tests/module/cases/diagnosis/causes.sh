@@ -35,6 +35,7 @@ t_cause_firewall() {
 	all_succeed $!
 	! grep 'state SLOW DISK' "$TMP/return.html" || fail "a node that returns is blamed for its disk"
 	healed
+	alert_ends "$leader" RaftMemberUnreachable
 	firewall 3 output
 	diagnosed 3 3 'MUTE' "may it send to UDP port 7000 of node $leader"
 	! grep -E '^[0-9.]+ node . is .* last [0-9]{3}' "$TMP/run.html" || fail "a hint is recorded as an index"
@@ -141,6 +142,7 @@ t_cause_disk() {
 	alert_fires "$leader" RaftDiskFull peer=3
 	rm /mnt/tsmall/filler
 	healed
+	alert_ends "$leader" RaftDiskFull
 	raft_level g 1 2 3
 }
 t "a full file system" t_cause_disk

@@ -22,6 +22,7 @@ t_log_moved() {
 	ctl 1 propose -g g kept
 	mv $dir.old/log $dir/log
 	metric_is 0 "once the original is back"
+	alert_ends 1 RaftLogMoved
 	mount -t tmpfs none $dir
 	metric_is 1 "beneath a mount"
 	umount $dir

@@ -32,6 +32,7 @@ t_no_path() {
 	refused 1 'would lose its quorum' ctl 3 member change g 1=learner
 	ns 2 nft delete table ip wall
 	until_true paths_whole || fail "the diagnosis outlasts the firewall"
+	alert_ends 1 RaftNoPath
 	ctl 1 member demote g 1
 	until_true ctl 1 member promote g 1
 	until_true ctl 1 transfer g 1
@@ -45,6 +46,14 @@ t_no_path() {
 t "a missing path between followers is reported, a stopped follower is not" t_no_path
 
 write_on() { ns "$1" "$RAFT_TOOLS/raft-bench" propose -g g "${@:2}" >/dev/null; }
+
+# resent_under_load I: prints the percentage that top shows for the path to node I, rounded down.
+resent_under_load() {
+	ctl "$leader" top g --interval 3s >"$TMP/page" &
+	write_on "$leader" -t 2 -s 500 -n 1000
+	wait $!
+	sed -nE "s/^  to node $1: .* ([0-9]+)\.[0-9]% resent/\1/p" "$TMP/page"
+}
 
 t_lossy_path() {
 	local i follower other
@@ -65,5 +74,11 @@ t_lossy_path() {
 	write_on "$leader" -t 2 -s 500 -n 1000
 	alert_fires "$leader" RaftPathLossy "peer=$follower"
 	alert_quiet "$leader" RaftPathLossy "peer=$other"
+	# The clean traffic before the fault must not hide the loss.
+	is "$(($(resent_under_load $follower) >= 8))" 1 "a loss of 8 % or more in $(<"$TMP/page")"
+	tc -n labbr qdisc del dev "v$follower" root
+	write_on "$leader" -t 64 -s 4096 -n 768
+	is "$(resent_under_load $follower)" 0 "the loss after the repair"
+	alert_ends "$leader" RaftPathLossy
 }
 t "a lossy path raises an alert, and a saturated one does not" t_lossy_path

@@ -34,6 +34,7 @@ t_checks_service() {
 	for i in 1 2 3; do quietly may_stop $i; done
 	quietly passes 1 --programs
 	only_warns 3
+	! status_has 3 'full one day' || fail "the third node warns of a log that the kernel compacts"
 	quietly ctl 1 lead g --status
 	holder_line=$(ctl 1 lead g --status)
 

@@ -45,6 +45,7 @@ t_idle_disk_dies() {
 	status_says 2 'only 2 of 3 voters can store entries'
 	repair
 	passes 2 --strict --timeout 30s
+	alert_ends 2 RaftDiskBad
 	is "$(raft_get g 1 disk_writes)" "$writes" "the writes of an idle node"
 	ctl 1 propose -g g survived
 	sleep 3
@@ -109,6 +110,7 @@ t_leader_disk_slow() {
 	repair
 	until_true ctl 1 transfer g 1
 	passes 1 --strict --timeout 40s
+	alert_ends 1 RaftLeaderDiskSlow
 }
 t "a leader's disk that stays slow is reported; one old slow write fails no check" t_leader_disk_slow
 

@@ -31,6 +31,7 @@ t_link_flaps() {
 	alert_fires "$leader" RaftMemberFlapping peer=$follower
 	sleep 180
 	passes "$leader" --strict
+	alert_ends "$leader" RaftMemberFlapping
 }
 t "a member that keeps falling silent is reported, until it has settled" t_link_flaps
 
@@ -47,6 +48,7 @@ t_link_loses() {
 		tc -n "${path% *}" qdisc del dev "${path#* }" root
 		sleep 100
 		passes "$leader" --strict
+		alert_ends "$leader" RaftHeartbeatsLost
 	done
 	tc -n labbr qdisc add dev "v$leader" root netem loss 30%
 	sleep 120

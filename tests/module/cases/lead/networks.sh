@@ -104,6 +104,8 @@ t_gate_lapses() {
 	tc -n "n$at" qdisc replace dev eth0 root netem delay 1100ms
 	status_says "$at" 'gate +lapses of the lease: [1-9].*dropped packets: [1-9]'
 	alert_fires "$at" RaftServiceLeaseLapses group=g
+	tc -n "n$at" qdisc del dev eth0 root
+	alert_ends "$at" RaftServiceLeaseLapses
 	never_two
 }
 t "a lease that lapses is counted, logged and alerted" t_gate_lapses 4

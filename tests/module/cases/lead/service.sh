@@ -267,5 +267,10 @@ t_lead_alerts() {
 	alert_fires 1 RaftServiceDown group=g
 	alert_fires 1 RaftServiceFlapping group=g
 	alert_fires 1 RaftServiceNodeUnfit node=1
+	keep 1
+	until_true ctl 1 health g --programs
+	alert_ends 1 RaftServiceDown
+	alert_ends 1 RaftServiceFlapping
+	alert_ends 1 RaftServiceNodeUnfit
 }
 t "raftctl lead: a service that keeps exiting raises alerts" t_lead_alerts 1

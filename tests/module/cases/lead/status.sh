@@ -23,6 +23,9 @@ t_conflict() {
 	refused 0 'address conflict' ctl 1 lead g --status
 	alert_fires 1 RaftAddressConflict group=g
 	is "$(holder | xargs) $(n_starts)" "1 2 1" "the holders and the starts"
+	ip -n n2 addr del 10.88.0.100/24 dev eth1
+	until_true no_warning 1 || fail "the warning outlasts the conflict"
+	alert_ends 1 RaftAddressConflict
 }
 t "another holder is reported, and stops nothing" t_conflict 4
 
@@ -159,5 +162,10 @@ t_stopped_group() {
 	# Mimic an older raftctl, which lacks these two metrics.
 	ctl() { on "$@" | grep -v 'raft_group_up\|raft_configured_groups'; }
 	alert_fires 1 RaftNoGroups
+	boot 1
+	alert_ends 1 RaftNoGroups
+	ctl() { on "$@"; }
+	alert_ends 1 RaftGroupDown
+	alert_ends 1 RaftGroupStopped
 }
 t "a configured group that is stopped raises alerts" t_stopped_group 1

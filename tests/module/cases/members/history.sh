@@ -73,12 +73,15 @@ t_history_foreign() {
 	top_says 1 1 'ALARM'
 	alert_fires "$leader" RaftDataLost
 	alert_fires "$leader" RaftAlarm
+	status_says "$leader" 'Keep both logs, and see Documentation/operate/alarms.rst'
 	! ctl 1 read g --timeout 3s 2>/dev/null || fail "a node of another history answers a read"
 	raft_down g 1
 	new_log 1
 	raft_up g 1
 	same_logs g 1 2 3
 	shows "$leader" alarm none
+	alert_ends "$leader" RaftDataLost
+	alert_ends "$leader" RaftAlarm
 }
 t "a log from a test cluster: an alarm on both sides, which a new log ends" t_history_foreign
 
@@ -181,6 +184,14 @@ t_history_same_id() {
 	status_says 1 'ALARM  another node has id 1 too'
 	klog_gets 'g: another node also has id 1'
 	alert_fires 1 RaftTwoOfOneId
+	raft_down g 3
+	sleep 15
+	unhealthy 1 1 'ALARM' --strict --timeout 1s
+	status_says 1 'the alarm stays until this node is restarted'
+	raft_down g 1
+	raft_up g 1
+	passes 1 --strict --timeout 60s
+	alert_ends 1 RaftTwoOfOneId
 }
 t "a second machine is configured with the id of a member" t_history_same_id
 

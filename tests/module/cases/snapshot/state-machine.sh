@@ -119,6 +119,7 @@ t_machine_leader_retains() {
 	same_logs g $behind $other
 	once 100 a
 	is "$(raft_get g $behind snapshot_refused)" no "snapshot_refused after catching up"
+	alert_ends $behind RaftSnapshotRefused
 }
 t "a node with a state machine refuses the snapshot of a leader with retention" t_machine_leader_retains
 

@@ -110,7 +110,7 @@ t_recipe_backup_fails() {
 	is "$(at 1 'stat -c %a /run/raft')" 755 "the mode of the directory that keepers share"
 	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]'
 	at 1 'systemctl start raft-backup@demo'
-	alert_quiet 1 RaftBackupFailed
+	alert_ends 1 RaftBackupFailed
 }
 t "a failed scheduled backup alerts until one succeeds" t_recipe_backup_fails 1
 
