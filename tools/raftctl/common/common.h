@@ -10,6 +10,7 @@
 
 #include <getopt.h>
 #include <limits.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -274,6 +275,17 @@ struct ctl_health {
 	/* ctl_causes_print() prints this diagnosis.  Others have their own line in the status. */
 	bool is_cause;
 };
+
+__attribute__((format(printf, 3, 4)))
+static inline void trouble(struct ctl_health *h, const char *word, const char *fmt, ...)
+{
+	va_list ap;
+
+	h->word = word;
+	va_start(ap, fmt);
+	vsnprintf(h->why, sizeof(h->why), fmt, ap);
+	va_end(ap);
+}
 
 void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64_t now);
 void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h);

@@ -5,8 +5,6 @@
 #ifndef _RAFTCTL_HEALTH_H
 #define _RAFTCTL_HEALTH_H
 
-#include <stdarg.h>
-
 #include "common.h"
 
 unsigned int ctl_node_verdicts(const struct ctl_watch *w, struct ctl_health *out);
@@ -18,17 +16,6 @@ unsigned int ctl_node_verdicts(const struct ctl_watch *w, struct ctl_health *out
 static inline uint64_t slow_ns(const struct raft_ioc_status *st)
 {
 	return st->election_timeout_ms * RAFT_NS_PER_MS / 4;
-}
-
-__attribute__((format(printf, 3, 4)))
-static inline void trouble(struct ctl_health *h, const char *word, const char *fmt, ...)
-{
-	va_list ap;
-
-	h->word = word;
-	va_start(ap, fmt);
-	vsnprintf(h->why, sizeof(h->why), fmt, ap);
-	va_end(ap);
 }
 
 /* Did the last snapshot of member @p fail for lack of disk space?  @p is NULL for this node. */

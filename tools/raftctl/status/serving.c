@@ -9,8 +9,6 @@
 
 #include <pthread.h>
 
-#include "../common/health.h"
-
 #define PROGRESS_MS	20
 
 /* ctl_service_inspect() has static buffers, and health runs a thread for each group. */
