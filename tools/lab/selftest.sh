@@ -193,7 +193,11 @@ common() {
 	exits_with "$tag: a time limit" 124 "$@" -t 15 "$tmp/sleep"
 }
 
+# Containers with --shm-size have such a /dev/shm.
+with_noexec_shm() { unshare --map-root-user --mount sh -c 'mount -t tmpfs -o noexec,size=2g shm /dev/shm && exec "$@"' sh "$@"; }
+
 test_um() {
+	exits_with "um: /dev/shm forbids execution" 0 with_noexec_shm "$LAB/um.sh" /bin/true
 	module um
 	common um "$LAB/um.sh"
 	exits_with "um: simulated time" 0 "$LAB/um.sh" -t 60 --time-travel "$tmp/sleep"

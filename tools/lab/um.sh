@@ -51,10 +51,11 @@ cleanup() {
 }
 guest_control
 
-# UML keeps the guest's memory in a file. Use /dev/shm if it has enough room.
+# UML keeps the guest's memory in a file. Use /dev/shm if it has enough room, and allows execution.
 ram_dir() {
 	local free
 	free=$(df -Pm /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }')
+	[[ $(grep ' /dev/shm ' /proc/mounts | tail -n 1) != *noexec* ]] || free=0
 	if [ "${free:-0}" -gt "$mem" ]; then echo /dev/shm; else echo "$ctl"; fi
 }
 
