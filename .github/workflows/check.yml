@@ -22,8 +22,35 @@ jobs:
       - uses: actions/checkout@v5
       - run: make check-host
 
+  foreign:
+    name: make demo and make check
+    strategy:
+      fail-fast: false
+      matrix:
+        image: ['ubuntu:24.04', 'fedora:latest']
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    container:
+      image: ${{ matrix.image }}
+      options: --init
+    env:
+      DEBIAN_FRONTEND: noninteractive
+    steps:
+      # Without git, this unpacks a source archive.
+      - uses: actions/checkout@v5
+      - name: Run the command that make check advises
+        run: |
+          if command -v apt-get; then apt-get update; fi
+          $(tools/lab/deps.sh smoke 2>&1 | grep -E '^ +(apt|dnf) install') -y
+      - name: Test without root
+        run: |
+          chown -R 65534 .
+          for target in demo check; do
+            setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent make $target
+          done
+
   module:
-    name: make check
+    name: make check and make check-ci
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:

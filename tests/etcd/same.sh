@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # same.sh [--record | --random SEEDS | --import PROGRAM [CASE...]] - compares raft-etcd with Debian's
 # etcd. TAP on stdout. --import runs importing.py.
-# --record saves etcd's responses in same.json, for `make check`. --random runs differential.py.
+# --record saves etcd's responses in same.json, for `make check-ci`. --random runs differential.py.
 set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tools/lab/lib.sh

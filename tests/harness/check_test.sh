@@ -22,8 +22,8 @@ accepts "each step has a function" defined $(grep -o '^[a-z][^ ]*' tests/runner/
 
 copy .ci/run tests/{check.sh,tap.sh,runner,released/versions.sh} tools/lab/lib.sh
 cd "$tmp/tree" || exit 2
-sed -i -nE '/^(programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
-printf 'check:\n\t@tests/check.sh\n' >Makefile
+sed -i -nE '/^(smoke-(build|cases)|programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
+printf 'check:\n\t@tests/check.sh --smoke\ncheck-ci:\n\t@tests/check.sh\n' >Makefile
 stand_in tests/module/plan.py '[ "$1" = left ] && echo 7 cases are left || echo some/one some/other'
 # Mock an ordinary user on Debian with two CPUs. QEMU is missing if NO_QEMU is set.
 stand_in bin/id 'echo 1000'
@@ -43,22 +43,28 @@ says '^3 passed, 0 failed, 0 skipped'
 rejects "a step that does not exist" 'no step is called unti' check unit unti
 rejects "a part that does not exist" 'its parts are: 1-2' check drill:5
 steps 'echo "ok - $1"; [ "$1" != models ]'
-accepts "the quick tier, under .ci/run" bash .ci/run
+accepts "the smoke and quick tiers, under .ci/run" bash .ci/run
 says 'left to make check-full: models'
 says '^The module was tested, '
 says '^7 cases are left'
-says '^6 passed, 0 failed, 1 skipped$'
+says '^make check-ci: 6 passed'
+says '^8 passed, 0 failed, 1 skipped$'
 accepts "the host tier" check --host
 says '^The module was not tested'
 says '^2 passed'
 LAB_OS_RELEASE=/dev/null accepts "another distribution" check
 says '^The module was not tested: missing Debian'
 says '^2 passed'
+LAB_OS_RELEASE=/dev/null accepts "make check there" check --smoke
+says '^The module was tested, '
 NO_QEMU=1 accepts "a user without QEMU" check
 says 'tested only in part: missing packages: qemu'
 NO_QEMU=1 rejects "the same under .ci/run" 'cases-vm: may not be skipped, .* qemu' bash .ci/run
 steps 'echo "ok - $1 # SKIP missing root"'
 rejects "a test lacks a privilege under .ci/run" 'may not be skipped, .* root' bash .ci/run
+rejects "make check has not tested the module" 'not tested. make check-host' check --smoke
+steps 'echo "ok - $1"; [ "$1" != smoke_cases ]'
+rejects "only make check fails under .ci/run" '^8 passed, 1 failed' bash .ci/run
 
 steps :
 rejects "a step that says nothing" 'unit reported no test' check unit
@@ -86,7 +92,7 @@ steps 'for _ in {1..600}; do [ -e build/cases_vm ] || [ "$1" != kernels ] || sle
 accepts "only the steps that boot the kernel wait for it" check
 
 # Each part appends its name to build/ran. The step "models" also runs build/extra.
-sed -i -E '/^(programs|kernels|kunit|drill) /d' tests/runner/steps.txt
+sed -i -E '/^(smoke-\w+|programs|kernels|kunit|drill) /d' tests/runner/steps.txt
 sed -i '1i programs host setup - all' tests/runner/steps.txt
 steps 'echo "${2:-$1}" >>build/ran; [ "$1" != models ] || . build/extra; echo "ok - $1"'
 git init -q

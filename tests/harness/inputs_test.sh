@@ -95,6 +95,7 @@ tools tests/released/raftctl.sh old-tests
 unit tests/coverage/run.sh -
 unit tests/mutants/draw.py mutants
 unit tests/mutants/paper.sh mutants
+unit tests/smoke.sh smoke-unit
 unit tests/unit/mutants.sh mutants
 END
 

@@ -94,7 +94,8 @@ part_develop() {
 	! tap_needs_version 094d15e || makes build/raft-sim-094d15e
 	SHELL_COMMAND='raftctl propose hello' makes shell
 	makes drill SEEDS=2
-	for target in check check-full check-long; do starts '^== deps +1 passed' $target; done
+	starts '^== smoke-deps +1 passed' check
+	for target in check-ci check-full check-long; do starts '^== deps +1 passed' $target; done
 	starts '^== simulator +[0-9]+ passed' check-host
 	starts '^ok' style
 	starts 'module with counters' coverage
