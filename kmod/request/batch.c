@@ -14,6 +14,9 @@
  * in flight, which merges the batches.  Merging fails if there are more clients than fit into a
  * batch, so the attempts back off exponentially.
  *
+ * Sharing a disk write saves a proposal at most the time of one write.  So if the latency is mostly
+ * that of a distant network, a proposal is held no longer than that, and batches are not merged.
+ *
  * The first held proposal arms the timer, so later proposals need not wake the owner thread.
  *
  * Read barriers are held in the same way, in a list of their own, to share a round of heartbeats.
@@ -91,7 +94,7 @@ void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
 		batch->merging = false;
 	} else if (!--batch->expected && ++batch->streak >= MERGE_STREAK &&
 		   is_power_of_2(batch->streak) && batch->latency <= MERGE_LATENCY &&
-		   !batch->merging) {
+		   !batch->merging && !batch->distant_write) {
 		batch->merging = true;
 		batch->until = now + 2 * batch->latency;
 	}
@@ -108,6 +111,8 @@ void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, 
 		return;
 	batch->latency = now - w->taken_at;
 	batch->expected_until = now + min_t(u64, batch->latency / 4, RAFT_BATCH_HOLD_NS);
+	if (batch->distant_write)
+		batch->expected_until = min(batch->expected_until, now + batch->distant_write);
 }
 
 /*

@@ -59,6 +59,22 @@ static void raft_batch_test_alone(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, batch.until, U64_MAX);
 }
 
+/* Far from the peers, a proposal waits at most for one disk write, never for those in flight. */
+static void raft_batch_test_distant(struct kunit *test)
+{
+	struct raft_batch batch;
+
+	raft_batch_init(&batch);
+	raft_batch_set_delays(&batch, LATENCY, LATENCY / 100);
+	for (int i = 0; i < 20; i++) {
+		answer(&batch, 1, LATENCY, T0);
+		KUNIT_ASSERT_EQ(test, pass(&batch, 1, T0), 1);
+	}
+	answer(&batch, 2, LATENCY, T0);
+	KUNIT_EXPECT_EQ(test, pass(&batch, 1, T0), 0);
+	KUNIT_EXPECT_EQ(test, batch.until, T0 + LATENCY / 100);
+}
+
 /* Clients that are answered together go together again, and only the last one wakes the owner. */
 static void raft_batch_test_together(struct kunit *test)
 {
@@ -207,6 +223,7 @@ static void raft_batch_test_stop(struct kunit *test)
 
 static struct kunit_case raft_batch_cases[] = {
 	KUNIT_CASE(raft_batch_test_alone),
+	KUNIT_CASE(raft_batch_test_distant),
 	KUNIT_CASE(raft_batch_test_together),
 	KUNIT_CASE(raft_batch_test_gone),
 	KUNIT_CASE(raft_batch_test_slow),
