@@ -159,6 +159,7 @@ static void raft_update_test_self_check(struct kunit *test)
 	struct raft_group_priv *p = new_leader(test);
 
 	add_core(test, p);
+	KUNIT_ASSERT_EQ(test, raft_start(p->core, &(struct raft_hard_state) { }), 0);
 	raft_printk_init(&p->printk);
 	p->g->settings.election_timeout_ms = 1000;
 	raft_self_check(p, 1);

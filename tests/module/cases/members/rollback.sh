@@ -40,13 +40,13 @@ put_back() { rm -rf "$TMP/node${2:-$1}"; cp -a "$TMP/saved$1" "$TMP/node${2:-$1}
 restart() { stop "$@"; boot "$@"; }
 
 log_of() { find "$TMP/node$1" -name g.log; }
-is_marked() { raftdump --check "$(log_of "$1")" >"$TMP/dump" 2>&1 || true; grep -q '^rolled back or cloned' "$TMP/dump"; }
+is_marked() { "$RAFT_TOOLS/raftdump" --check "$(log_of "$1")" >"$TMP/dump" 2>&1 || true; grep -q '^rolled back or cloned' "$TMP/dump"; }
 
 # The mark must reach the disk without a clean stop.
 stays_stopped() {
 	until_true is_marked "$1" || fail "raftdump says: $(<"$TMP/dump")"
 	stop "$1"
-	raftdump --json "$(log_of "$1")" | grep '"rolled_back": *true' >/dev/null
+	"$RAFT_TOOLS/raftdump" --json "$(log_of "$1")" | grep '"rolled_back": *true' >/dev/null
 	refused 0 'stays FAILED.*vm-snapshot.rst' boot "$1"
 	restart "$1"
 	status_says "$1" 'FAILED .invariant: rolled back'
