@@ -23,7 +23,7 @@ t_no_costly_reclaim() {
 	raft_up g 3
 	shows 3 snapshot "$index"
 	echo 0 | tee $event/enable >$event/filter
-	grep -q ' raft/.*mm_page_alloc' $tracing/trace || fail "no large command was traced"
+	grep -q 'mm_page_alloc.* order=8 ' $tracing/trace || fail "no large command was traced"
 	! grep -E 'gfp_flags=.*(RECLAIM|GFP_(NOWAIT|ATOMIC|KERNEL|NOIO|NOFS))' $tracing/trace || fail "these may wake kswapd"
 }
 t "large commands and snapshots do not wake kswapd" t_no_costly_reclaim

@@ -99,17 +99,20 @@ t_alarm_disk() {
 t "a disk hangs, and then fails" t_alarm_disk 1
 
 t_alarm_one_slow_write() {
+	local length device
 	part t1 20 4
+	read -r _ length _ device < <(dmsetup table t1)
 	RAFT_LOG=/dev/mapper/t1 cluster g 1
 	scrape 1
-	dmsetup suspend --noflush --nolockfs t1
-	ctl 1 propose -g g slow &
-	sleep 1
-	dmsetup resume t1
-	wait $!
+	dmsetup load t1 --table "0 $length delay $device 0 $device 300 $device 0"
+	dmsetup resume --nolockfs t1
+	ctl 1 propose -g g slow
+	sleep 5
 	alert_fires 1 RaftDiskSlow node=1
+	dmsetup load t1 --table "0 $length linear $device"
+	dmsetup resume --nolockfs t1
 	alert_ends 1 RaftDiskSlow
-	at_least 1 disk_last_ns 500000000 || fail "a later write has ended the alert"
+	at_least 1 disk_last_ns 250000000 || fail "a later write has ended the alert"
 }
 t "the alert for a slow write ends although the group writes no more" t_alarm_one_slow_write 1
 
@@ -126,7 +129,7 @@ t_alarm_full() {
 	klog_gets 'is full: proposals are refused'
 	alert_fires 1 RaftLogFull node=1
 	ctl 1 set g RetainEntries=1
-	until_true ctl 1 propose -g g room
+	passes 1 --strict --timeout 30s
 	alert_ends 1 RaftLogFills
 	alert_ends 1 RaftLogFull
 }

@@ -58,7 +58,7 @@ resent_under_load() {
 t_lossy_path() {
 	local i follower other
 	for i in 1 2 3; do tc -n n$i qdisc add dev eth0 root netem delay 500us; done
-	RAFT_ET=$STOCK_ET cluster g 3 -s 16M
+	RAFT_ET=$STOCK_ET cluster g 3 -s 32M
 	follower=$((leader % 3 + 1)) other=$(((leader + 1) % 3 + 1))
 	# These writers keep overflowing the queue of the leader's uplink.
 	tc -n "n$leader" qdisc replace dev eth0 root tbf rate 20mbit burst 8k limit 64k

@@ -94,7 +94,8 @@ t_rollback_snapshot() {
 	stop 3
 	rm "$(dirname "$(log_of 3)")"/g.{log,snap.?}
 	on 3 up g
-	ctl 3 propose --timeout 60s again
+	passes 3 --timeout 60s
+	ctl 3 propose again
 }
 t "so does a node that gets its forgotten commands in a snapshot, and a new log ends the stop" t_rollback_snapshot
 
