@@ -107,7 +107,27 @@ page=(--pages Documentation/performance.rst)
 accepts "latency: a tie is no loss" published 'wan etcd read' 39.7 "${page[@]}"
 rejects "latency: a loss needs a reason" 'a peer wins wan api read' published 'wan etcd read' 39.5 "${page[@]}"
 rejects "latency: a loss must be on the page" 'differs' published 'cloud etcd large-1000K' 1 "${page[@]}"
-rejects "latency: an outdated plot" 'differs' published 'cloud etcd writers-8' 9 --plot Documentation/performance/latency.svg
+rejects "latency: an outdated plot" 'differs' published 'cloud etcd jitter-8' 9 --plot Documentation/performance/latency.svg
+# drawn SYSTEM: reports a draw of one load. Each system has two bursts of 2 ms, but one of SYSTEM's
+# stalls for 96 ms.
+drawn() {
+	local way us part='{"done":1,"failed":0,"unknown":0,"max_ns":%s000,"quantiles_us":[%s]}'
+	for way in ko: api: etcd: libraft: libraft:zeroed-; do
+		us=2000
+		[ "${way%:*}" != "$1" ] || us=98000
+		printf '{"network":"n","system":"%s","load":"%sdrawn-x","parts":['"$part,$part"']}\n' \
+			"${way%:*}" "${way#*:}" 2000 2000 $us $us
+	done | sed "${EDIT:-}" >"$tmp/runs.jsonl"
+	tools/bench/latency_draw.py "$tmp"
+}
+accepts "draw: a stall of ours counts" drawn ko
+says '^raft.ko, libraft +0/0/1 +25.00 +0/0/1 +49.00'
+accepts "draw: a stall of libraft is no win" drawn libraft
+says '^raft.ko, libraft +0/1/0 +1.00'
+EDIT='1s/"failed":0/"failed":1/' rejects "draw: a failed load" 'has failed: n x ko' drawn none
+plans_equal() { cmp <(tools/bench/latency_draw.py "$tmp" --plan "$1") <(tools/bench/latency_draw.py "$tmp" --plan "$2"); }
+accepts "draw: a seed repeats its loads" plans_equal 1 1
+rejects "draw: another seed" differ plans_equal 1 2
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: writes a 5 s trace with a heartbeat of node 1 every 20 ms from BEGIN to END.

@@ -10,6 +10,8 @@
 # A word selects a network (lan, cloud, wan), a system (ko, api for raft-etcd, libraft, etcd) or
 # loads, as in: latency.sh cloud ko 'writers-*' random. --help lists the loads.
 # PEERS=1 adds Debian 13's libraft and etcd. RAFT_KO=FILE measures another build of the module.
+# DRAW=SEED runs all four systems on ten random clusters instead. GUESTS=N boots N guests at a time.
+# After an interruption or a failure, the same command repeats only the unfinished guests.
 # A busy loop in etcd can stop simulated time. The guest then fails at its time limit: run it again.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
@@ -28,7 +30,13 @@ case ${1:-} in
 -h | --help) sed -n '3,/^set/s/^# \?//p' "$0"; exec tools/bench/latency_plan.py --list ;;
 esac
 [ "${PEERS:-0}" = 0 ] || select+=(--peers)
-plan=$(tools/bench/latency_plan.py "${select[@]}" -- "$@")
+mkdir -p $out
+if [ -z "${DRAW:-}" ]; then
+	plan=$(tools/bench/latency_plan.py "${select[@]}" -- "$@")
+else
+	[[ $# = 0 && ${mode[0]:-} != --tap ]] || die "a draw has no goals, and always runs whole"
+	plan=$(tools/bench/latency_draw.py $out --plan "$DRAW")
+fi
 
 [[ $plan != *@(api|etcd)* ]] || programs+=(build/{bench-etcd,raft-etcd})
 [[ $plan != *libraft* ]] || programs+=(build/bench-{libraft-trixie,zeroed.so}) packages+=(bench)
@@ -49,18 +57,42 @@ RAFT_KO=${RAFT_KO:-$(tools/lab/module.sh um)}
 export RAFT_KO RAFT_TOOLS=$PWD/build BENCH_ETCD
 kernel=$(tools/lab/kernel.sh um)
 eval "$kernel"
-mkdir -p $out
 cp -u tools/bench/model/* $out
 make -s -C "$KDIR" ARCH="$ARCH" M="$PWD/$out" W=1 modules >&2
 
+# A result can be resumed only with the same programs and the same bench.
+inputs=$(cat "$RAFT_KO" "${programs[@]}" tools/bench/{*.sh,latency_draw.py,model/*} | sha1sum)
+result_of() { echo "result.$(sha1sum <<<"$inputs $*" | cut -c1-16)"; }
+
+run_guest() {
+	local file
+	file=$(result_of "$@")
+	[ ! -e "$out/$file.done" ] || return 0
+	: >"$out/$file"
+	RESULTS=$file tools/lab/boot.sh ${DRAW:+-m 4096 -t 240} -o $out tools/bench/latency_guest.sh "$@" >&2 </dev/null || return 0
+	grep -qE '"done":0|"(failed|unknown)":[1-9]' "$out/$file" || touch "$out/$file.done"
+}
+
 echo "$plan" >$out/plan
-: >$out/runs.jsonl
-status=0
+results=() running=0 failed=0
+trap 'pkill -P "$(jobs -p | paste -sd,)"; exit 130' INT TERM
 while read -ra job; do
-	tools/lab/boot.sh -o $out tools/bench/latency_guest.sh "${job[@]}" >&2 </dev/null || status=$?
+	[ $((running++)) -lt "${GUESTS:-1}" ] || wait -n || :
+	results+=("$out/$(result_of "${job[@]}")")
+	run_guest "${job[@]}" &
 done <$out/plan
+wait
+cat "${results[@]}" >$out/runs.jsonl
+for file in "${results[@]}"; do [ -e "$file.done" ] || failed=$((failed + 1)); done
+
+report() { tools/bench/latency_report.py Documentation/performance/{latency,count}.json "$@" "${mode[@]}"; }
 # After a warning of the kernel, the figures may be complete, but must not be recorded.
-[[ $status == 0 || ${mode[0]:-} != --record ]] || mode=()
-tools/bench/latency_report.py Documentation/performance/{latency,count}.json --run $out \
-	--versions "${versions[@]}" "${mode[@]}"
-[ $status = 0 ] || die "a guest has failed with status $status"
+[[ $failed == 0 || ${mode[0]:-} != --record ]] || mode=()
+[ $failed != 0 ] || rm "${results[@]}" "${results[@]/%/.done}"
+if [ -z "${DRAW:-}" ]; then
+	report --run $out --versions "${versions[@]}"
+elif [ $failed = 0 ]; then
+	tools/bench/latency_draw.py $out "${mode[@]:0:1}"
+	[ ${#mode[@]} = 0 ] || report >/dev/null
+fi
+[ $failed = 0 ] || die "$failed guests have failed. Run the command again to repeat only those"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # latency_guest.sh NETWORK SYSTEM LOAD... - runs in the guest of latency.sh, and adds a line for
-# each load to $LAB_OUT/runs.jsonl. latency_plan.py describes the loads.
-# machine: um-sim -m 1536 -t 1800 -e BENCH_ETCD
+# each load to $LAB_OUT/$RESULTS. latency_plan.py describes the loads.
+# machine: um-sim -m 1536 -t 1800 -e BENCH_ETCD -e RESULTS
 set -u
 # shellcheck source=tools/lab/guest.sh
 . "$(dirname "$0")/../lab/guest.sh"
@@ -14,13 +14,20 @@ set -u
 . tools/bench/latency_neighbours.sh
 # shellcheck source=tools/bench/latency_lifecycle.sh
 . tools/bench/latency_lifecycle.sh
+# shellcheck source=tools/bench/latency_uneven.sh
+. tools/bench/latency_uneven.sh
 network=$1 system=$2 KO_LOG=64M KO_RETAIN=0 BENCH_LIBRAFT=bench-libraft-trixie
 # etcd is usually faster if it rarely commits its database.
 ETCD_COMMITS=60s
+# These loads change the links for good, so latency_plan.py gives them a boot of their own.
+UNEVEN='jitter-*|bursts-*|kubernetes|distant|*drawn-*'
 REALTIME_IO=/sys/module/raft/parameters/realtime_io
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
+nodes=3 far_trip='' jitter=0 sigma=0 sector=512 seed=1
+# shellcheck disable=SC1090
 case $network in
+draw-*) . "$LAB_OUT/$network.sh" ;;
 lan) round_trip=200 link=10gbit durable=100 iops=0 mb_per_s=2000 fua=1 arrivals=5000 ;;
 cloud) round_trip=1000 link=10gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
 wan) round_trip=40000 link=1gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
@@ -28,12 +35,16 @@ esac
 # A request to etcd takes 20 ms to simulate, forty times as long as one to the module.
 samples=1500
 [ "$system" != etcd ] || samples=400
+[[ $network != draw-* ]] || samples=200 KO_LOG=48M
+# A busy loop in Go's runtime stops simulated time. These short runs can do without its collector.
+[[ $network != draw-* ]] || export GOGC=off
+mapfile -t NODES < <(seq $nodes)
 
 nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
 
 disks() { # disks DURABLE_US IOPS MB_PER_S
 	local dir=/sys/module/model/parameters
-	echo "$1" >$dir/durable_us && echo "$2" >$dir/iops && echo "$3" >$dir/mb_per_s
+	echo "$1" >$dir/durable_us && echo "$2" >$dir/iops && echo "$3" >$dir/mb_per_s && echo $sigma >$dir/sigma
 }
 
 # uplink NODE DELAY_US [NETEM_OPTION...]
@@ -53,11 +64,13 @@ node_up() {
 }
 
 machine_up() {
+	local i
 	echo 1 >/proc/self/timerslack_ns &&
-		insmod "$LAB_OUT/model.ko" fua=$fua \
+		insmod "$LAB_OUT/model.ko" fua=$fua sector=$sector seed=$seed \
 			"time_address=0x$(awk '$3 == "time_travel_time" { print $1; exit }' /proc/kallsyms)" &&
-		lab_net_up 3 && lab_static_arp && node_up 1 && node_up 2 && node_up 3 && raft_load &&
-		(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/key)
+		lab_net_up $nodes && lab_static_arp && raft_load &&
+		(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/key) || return
+	for i in "${NODES[@]}"; do node_up "$i" || return; done
 }
 
 # The disks are infinitely fast until the nodes have made their files. The leadership can move while
@@ -66,7 +79,7 @@ cluster_up() {
 	local i settings=(Keys=/run/key) KO_LOG=$KO_LOG preload=''
 	local commit_interval=$ETCD_COMMITS
 	case $1 in
-	snapshots) commit_interval=100ms ;;
+	snapshots | kubernetes) commit_interval=100ms ;;
 	disk-catch-up) KO_LOG=160M settings+=(Memory=2M) ;;
 	restart) KO_LOG=256M ;;
 	zeroed*) preload=$RAFT_TOOLS/bench-zeroed.so ;;
@@ -83,7 +96,7 @@ cluster_up() {
 		dd if=/dev/zero of="$i" bs=64K seek=1 count=160 conv=notrunc,fsync status=none || return
 	done
 	# raft.ko does not compact its log under these loads either.
-	[ "$system" != libraft ] || for i in 1 2 3; do libraft_ask $i low-latency >/dev/null || return; done
+	[ "$system" != libraft ] || for i in "${NODES[@]}"; do libraft_ask "$i" low-latency >/dev/null || return; done
 	sync
 	"${system}_find_leader"
 }
@@ -117,8 +130,8 @@ at_random() {
 during_snapshots() {
 	local i result
 	result=$(on "$leader" propose -t 128 -s 16K -r 400 --random -n 2600) || return
-	for i in 1 2 3; do
-		[[ $system == etcd || $(raft_get g $i snapshot) -gt 0 ]] ||
+	for i in "${NODES[@]}"; do
+		[[ $system == etcd || $(raft_get g "$i" snapshot) -gt 0 ]] ||
 			{ say "node $i has taken no snapshot"; return 1; }
 	done
 	echo "$result"
@@ -173,8 +186,14 @@ udp_round_trip() {
 
 # run_load LOAD [OPTION]: prints the client's JSON.
 run_load() {
-	local words
+	local words client=$leader
+	IFS=- read -ra words <<<"$1"
 	case $1 in
+	drawn-*) drawn "${words[@]:1}" "${@:2}" ;;
+	jitter-*) thinkers "${words[1]}" 256 "${@:2}" ;;
+	bursts-*) bursts "${words[@]:1:3}" "${@:2}" ;;
+	distant) poisson 1000 256 "${@:2}" ;;
+	kubernetes) kubernetes ;;
 	round-trip) udp_round_trip ;;
 	durable-write) on "$leader" fsync "/lab/$leader" -n 200 ;;
 	writers-*) writers "${1#*-}" "${@:2}" ;;
@@ -207,7 +226,7 @@ run_load() {
 	shared-bulk-snapshot*) beside_command 16 large_snapshot "$RAFT_TOOLS/bench-snapshot" ;;
 	shared-bulk-python*) beside_command 16 large_snapshot tools/bench/snapshot.py ;;
 	shared-bulk*) beside_bulk_writer ;;
-	shared-*) IFS=- read -ra words <<<"$1" && beside_writers "${words[@]:1}" ;;
+	shared-*) beside_writers "${words[@]:1}" ;;
 	*) die "no such load: $1" ;;
 	esac
 }
@@ -217,12 +236,18 @@ run_load() {
 measure() {
 	local result before=$leader durable=$durable iops=$iops mb_per_s=$mb_per_s scheduler=none
 	[ "$1" != slow-disks ] || durable=10000
-	[[ $1 != bulk-* ]] || iops=16000 mb_per_s=1000
+	local round_trip=$round_trip far_trip=$far_trip jitter=$jitter sigma=$sigma
+	# With this median and spread, a durable write still takes 1 ms on average.
+	[[ $1 != @(jitter-*|kubernetes) ]] || jitter=20 sigma=775 durable=741
+	[ "$1" != kubernetes ] || far_trip=2000
+	[ "$1" != distant ] || round_trip=10000 durable=100 iops=0
+	[[ $1 != @(bulk-*|*-fast) ]] || iops=16000 mb_per_s=1000
 	[[ $1 != shared-* ]] || scheduler=mq-deadline durable=1000 mb_per_s=125
 	say "$network $system $*"
 	io_scheduler $scheduler || die "cannot select the I/O scheduler $scheduler"
 	writeback_throttling "$1" || die "the kernel has no writeback throttling"
 	disks $durable $iops $mb_per_s
+	[[ $1 != @($UNEVEN) ]] || uneven_links || die "cannot set up the links"
 	nap 0.2
 	result=$(run_load "$@") || result=''
 	[[ $1 != @(sick|loss)-* ]] || heal
@@ -230,17 +255,25 @@ measure() {
 	[[ $leader == "$before" || $result == *elections* ]] || { say "the leader has changed"; result=''; }
 	[[ $result == '{'* ]] || result='{"done":0}'
 	echo "{\"network\":\"$network\",\"system\":\"$system\",\"load\":\"$1\"," \
-		"\"round_trip_us\":$round_trip,\"durable_us\":$durable,${result#\{}" >>"$LAB_OUT/runs.jsonl"
+		"\"round_trip_us\":$round_trip,\"durable_us\":$durable,${result#\{}" >>"$LAB_OUT/$RESULTS"
 }
 
 libraft_heartbeat() {
 	local i
-	for i in 1 2 3; do libraft_ask $i heartbeat "$1" >/dev/null || die "libraft does not answer"; done
+	for i in "${NODES[@]}"; do libraft_ask "$i" heartbeat "$1" >/dev/null || die "libraft does not answer"; done
 }
 
 # The report takes the best of several ways to drive libraft. After a pause, a command may wait for
 # the next heartbeat, so frequent heartbeats help.
 measure_libraft() {
+	if [[ $1 == @($UNEVEN) ]]; then
+		libraft_heartbeat $((5 + ${far_trip:-0} / 10000 * 10))
+		measure "$1"
+		[[ $1 == *-1?(-*) ]] || measure "$1" --gather
+		libraft_heartbeat 100
+		[[ $1 != jitter-* ]] || { measure "$1"; measure "$1" --gather; }
+		return
+	fi
 	measure "$1"
 	[[ ${1#zeroed-} != @(writers-*|random|pausing|zeroed|bulk-*|sick-*) ]] || measure "$1" --gather
 	[[ ${1#zeroed-} == @(large*|random*|pausing|read) ]] || return 0
@@ -250,14 +283,14 @@ measure_libraft() {
 }
 
 measure_all() { # measure_all LOAD...
-	local load
+	local load previous=''
 	for load; do
 		# These loads need a new cluster: they depend on the log's contents or the congestion
 		# window.
-		[[ -z $leader || $load != @(writers-@(150|[2-9]00)|large*|snapshots|slow-disks|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
+		[[ -z $leader || $previous == zeroed-drawn-* || $load != @(bursts-*|kubernetes|distant|writers-@(150|[2-9]00)|large*|snapshots|slow-disks|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
 			cluster_down
 		[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
-		follower=$((leader % 3 + 1))
+		follower=$((leader % nodes + 1)) previous=$load
 		if [ "$system" = libraft ]; then measure_libraft "$load"; else measure "$load"; fi
 	done
 	cluster_down
@@ -267,6 +300,6 @@ machine_up || die "cannot set up the machine"
 measure_all "${@:3}"
 # With many writers, etcd's default can be faster. The report takes the better result.
 if [ "$system" = etcd ]; then
-	mapfile -t loads < <(printf '%s\n' "${@:3}" | grep -xE 'writers-(8|32|128)')
+	mapfile -t loads < <(printf '%s\n' "${@:3}" | grep -xE '(writers|jitter)-(8|32|128)')
 	ETCD_COMMITS=100ms measure_all "${loads[@]}"
 fi

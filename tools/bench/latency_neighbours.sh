@@ -6,15 +6,15 @@
 
 io_scheduler() {
 	local i
-	for i in 1 2 3; do echo "$1" >/sys/block/model$i/queue/scheduler || return; done
+	for i in "${NODES[@]}"; do echo "$1" >"/sys/block/model$i/queue/scheduler" || return; done
 }
 
 # writeback_throttling LOAD: it is on, as in Debian's kernel, unless the load's name says otherwise.
 writeback_throttling() {
 	local i default=-1
-	for i in 1 2 3; do
+	for i in "${NODES[@]}"; do
 		if [[ $1 == *-@(unthrottled|realtime) ]]; then echo 0; else echo $default; fi \
-			>/sys/block/model$i/queue/wbt_lat_usec || return
+			>"/sys/block/model$i/queue/wbt_lat_usec" || return
 	done
 }
 

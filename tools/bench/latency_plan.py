@@ -96,6 +96,18 @@ LIFECYCLE = {
     "restart-half-full": only_on("cloud", "restart with that log", None, ("ko",)),
     "resize": only_on("cloud", "resize of that log to double", 44000, ("ko",)),
 }
+# The clients of these loads do not move in lock step.  The p99 of a burst is its duration.
+UNEVEN = {
+    **{f"jitter-{n}": only_on("cloud", f"{n} thinking writer{'s' * (n > 1)} with jitter", None, ALL)
+       for n in (1, 2, 8, 32, 128)},
+    "bursts-1000-64-4K": only_on("cloud", "64 x 4 KiB each second", 6, ALL, "p99_ms"),
+    "bursts-2000-32-32K-fast": only_on("cloud", "32 x 32 KiB every 2 s, fast disk", 11, ALL,
+                                       "p99_ms"),
+    "bursts-7000-1-256K": only_on("cloud", "256 KiB every 7 s", 3.5, ALL),
+    "bursts-7000-1-1000K-fast": only_on("cloud", "1,000 KiB every 7 s, fast disk", 6, ALL),
+    "kubernetes": only_on("cloud", "Kubernetes-like writes", 9, ETCD_API, "p99_ms"),
+    "distant": only_on("cloud", "random writes at 10 ms, 0.1 ms disk", 11, LIBRARIES, "p99_ms"),
+}
 # latency_guest.sh runs them.  The first two check the model itself.
 LOADS = {
     "round-trip": Load("UDP round trip", 1.01, goal_on=tuple(NETWORKS), limit=READ),
@@ -137,6 +149,7 @@ LOADS = {
     "large": only_on("wan", "256 KiB once a second", 44.7, LIBRARIES),
     **large("256K", "256 KiB", {"lan ko": 0.72, "lan api": 1.17, "cloud ko": 2.5, "cloud api": 3.8,
                                 "wan ko": 44.7, "wan api": 45.54}),
+    "large-300K": only_on("cloud", "300 KiB twice a second", None, ALL),
     **large("1000K", "1,000 KiB", {"lan ko": 1.77, "lan api": 2.15, "cloud ko": 6.8,
                                    "cloud api": 6.8, "wan ko": 55, "wan api": 60}),
     "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ETCD_API, "p99_ms"),
@@ -171,6 +184,7 @@ LOADS = {
     "shared-bulk-snapshot": elections("libraftko's snapshot"),
     "shared-bulk-snapshot-unthrottled": elections("libraftko's snapshot, unthrottled"),
     "shared-bulk-python-unthrottled": elections("a snapshot in Python, unthrottled"),
+    **UNEVEN,
     **LIFECYCLE,
 }
 
@@ -189,11 +203,12 @@ KNOWN_LOSSES = {
     "* api *keep-alive": "Leases",
     "* api time-to-live": "Leases",
     "* api renewals-*": "Leases",
-    "wan ko random*": "Batching",
+    "wan ko random-reads": "Batching",
     "* ko zeroed-writers-200": "Batching",
     "* ko zeroed-pausing": "Batching",
     "* api large-1000K": "Large commands",
     "wan ko zeroed-large": "Large commands",
+    "* bursts-*": "Bursts",
     "* sick-leader-narrow": "A slow link",
 }
 
@@ -236,8 +251,9 @@ def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
             loads = [name for name in names if runs_on(network, system, name)
                      and (not goals or goal_of(network, system, name) is not None)]
             needed = {*loads, *(LOADS[name].baseline for name in loads)}
-            if usual := [name for name in LOADS if name in needed - LIFECYCLE.keys()]:
-                boots.append([network, system, *usual])
+            for kind in LOADS.keys() - LIFECYCLE.keys() - UNEVEN.keys(), UNEVEN.keys():
+                if some := [name for name in LOADS if name in needed & kind]:
+                    boots.append([network, system, *some])
             if needed & LIFECYCLE.keys():
                 boots.append([network, system, *LIFECYCLE])
     if not boots:

@@ -11,7 +11,7 @@ from latency_plan import SYSTEMS
 from latency_results import INSTRUCTIONS_PER_S, Counts, Results, Row, instructions
 
 WRITERS = (1, 2, 8, 32, 128)
-LIMIT_MS = 2
+THINK_MS = 0.11
 # Colour, marker and its size. raft-etcd's small markers lie on top of raft.ko's.
 STYLES = {"ko": ("#0072b2", "o", 11), "libraft": ("#009e73", "s", 7),
           "api": ("#e69f00", "D", 4.5), "etcd": ("#cc4477", "^", 8)}
@@ -20,6 +20,7 @@ STYLES = {"ko": ("#0072b2", "o", 11), "libraft": ("#009e73", "s", 7),
 class Point(NamedTuple):
     per_second: int
     mean_ms: float
+    p99_ms: float
     exceeds_core: bool
 
 
@@ -30,11 +31,11 @@ class Plot:
         self.points: dict[str, list[Point]] = {system: [] for system in SYSTEMS}
         for system, points in self.points.items():
             for n in WRITERS:
-                row = Row(NETWORK, system, f"writers-{n}")
-                mean_ms = recorded(record, system, row.load).mean_ms
-                # Each writer always has one command in flight (Little's law).
-                rate = round(n * 1000 / mean_ms)
-                points.append(Point(rate, mean_ms,
+                row = Row(NETWORK, system, f"jitter-{n}")
+                figures = recorded(record, system, row.load)
+                # Each writer either thinks or has one command in flight (Little's law).
+                rate = round(n * 1000 / (figures.mean_ms + THINK_MS))
+                points.append(Point(rate, figures.mean_ms, figures.p99_ms or 0,
                                     rate * instructions(row, counts) > INSTRUCTIONS_PER_S))
         digest = hashlib.sha1(repr((self.names, self.points)).encode()).hexdigest()
         self.stamp = f"latency_plot.py made this from the record, {digest[:12]}."
@@ -42,28 +43,29 @@ class Plot:
     def is_in(self, path: Path) -> bool:
         return self.stamp in path.read_text(encoding="utf-8")
 
-    def draw_system(self, axes: Any, system: str) -> None:
+    def draw_system(self, axes: Any, system: str, field: str) -> None:
         colour, marker, size = STYLES[system]
         style = {"color": colour, "marker": marker, "markersize": size}
-        rates, latencies, _ = zip(*self.points[system])
-        axes.plot(rates, latencies, label=self.names[system], linewidth=size / 4, **style)
-        for n, point in zip(WRITERS, self.points[system]):
+        places = [(point.per_second, getattr(point, field)) for point in self.points[system]]
+        axes.plot(*zip(*places), label=self.names[system], linewidth=size / 4, **style)
+        for n, point, place in zip(WRITERS, self.points[system], places):
             if point.exceeds_core:
-                axes.plot(*point[:2], markerfacecolor="white", **style)
+                axes.plot(*place, markerfacecolor="white", **style)
             if system == "ko":
-                axes.annotate(f"{n} writer{'s' * (n > 1)}", point[:2], (0, -20), ha="center",
+                axes.annotate(str(n), place, (0, -20), ha="center",
                               textcoords="offset points", fontsize=9)
 
     def draw(self, path: Path) -> None:
         import_module("matplotlib").rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "0"})
-        figure = import_module("matplotlib.figure").Figure(figsize=(7.5, 4.2), layout="tight")
-        axes = figure.subplots()
-        for system in SYSTEMS:
-            self.draw_system(axes, system)
-        axes.axhline(LIMIT_MS, color="black", linestyle=":", zorder=0, label="physical limit")
-        axes.set(xscale="log", xlim=(300, 120_000), ylim=(0, None),
-                 xlabel="Commits per second", ylabel="Mean latency, ms")
-        axes.xaxis.set_major_formatter("{x:,.0f}")
-        axes.grid(alpha=0.3)
-        axes.legend(loc="upper left")
+        figure = import_module("matplotlib.figure").Figure(figsize=(9, 4.2), layout="tight")
+        panels = figure.subplots(1, 2, sharey=True)
+        for axes, field, title in zip(panels, ("mean_ms", "p99_ms"), ("Mean", "p99")):
+            for system in SYSTEMS:
+                self.draw_system(axes, system, field)
+            axes.set(xscale="log", xlim=(300, 120_000), xlabel="Commits per second",
+                     title=f"{title}, with 1 to {WRITERS[-1]} writers")
+            axes.xaxis.set_major_formatter("{x:,.0f}")
+            axes.grid(alpha=0.3)
+        panels[0].set(ylim=(0, None), ylabel="Latency, ms")
+        panels[0].legend(loc="upper left")
         figure.savefig(path, metadata={"Date": None, "Description": self.stamp})

@@ -121,7 +121,7 @@ def main() -> None:
         record = record | results
         write_record(args.record, versions, record)
     for page in args.pages:
-        text = with_tables(page, versions, record, counts)
+        text = with_tables(page, versions, record)
         if args.write:
             page.write_text(text, encoding="utf-8")
         elif text != page.read_text(encoding="utf-8"):

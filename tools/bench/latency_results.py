@@ -4,6 +4,7 @@
 import dataclasses
 import json
 from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -12,6 +13,8 @@ from rst import table
 
 # A smaller lead of a peer is a tie.
 TIE_PERCENT = 1
+# Now and then, libraft stalls for longer than this in a large burst.  That is no merit of ours.
+LIBRAFT_STALL_NS = 30_000_000
 # One core, at an instruction per cycle, for all three nodes and the client.
 INSTRUCTIONS_PER_S = 3_000_000_000
 # The loads of count_guest.sh that give a commit's instructions, with one writer and with more. Of
@@ -54,6 +57,20 @@ def per_second(result: dict[str, Any], count: str) -> int | None:
     return round(result[count] * 1e9 / result["elapsed_ns"]) if count in result else None
 
 
+def merged(result: dict[str, Any]) -> dict[str, Any]:
+    """Combines the results of several clients or bursts.  Each has a quantile per call."""
+    if "parts" not in result:
+        return result
+    parts = result["parts"]
+    sums = {key: sum(part[key] for part in parts) for key in ("done", "failed", "unknown")}
+    if result["system"] == "libraft":
+        fastest = min(part["max_ns"] for part in parts)
+        parts = [part for part in parts if part["max_ns"] < fastest + LIBRAFT_STALL_NS]
+    calls = sorted(us * 1000 for part in parts for us in part["quantiles_us"])
+    return result | sums | {"mean_ns": sum(calls) / len(calls),
+                            "p99_ns": calls[len(calls) * 99 // 100]}
+
+
 def figures_of(result: dict[str, Any]) -> Figures | None:
     if not result.get("done") or not result.get("mean_ns") or result["failed"] or result["unknown"]:
         return None
@@ -82,6 +99,11 @@ def with_baseline(row: Row, results: Results) -> Figures | None:
     return dataclasses.replace(figures, share=round(figures.per_second / other.per_second, 2))
 
 
+def compared(row: Row) -> str:
+    """The field by which two results of this load are compared."""
+    return "p99_ms" if LOADS[row.load].judged == "p99_ms" else "mean_ms"
+
+
 def read_run(directory: Path) -> Results:
     """Has every row of the plan.  The best of its results counts, unless one has failed."""
     found: dict[Row, list[Figures | None]] = {}
@@ -89,10 +111,10 @@ def read_run(directory: Path) -> Results:
         network, system, *loads = line.split()
         found |= {Row(network, system, load): [] for load in loads}
     for line in (directory / "runs.jsonl").read_text(encoding="utf-8").splitlines():
-        result = json.loads(line)
+        result = merged(json.loads(line))
         found[Row(result["network"], result["system"], result["load"])].append(figures_of(result))
-    best = {row: min(filter(None, tries), key=lambda f: f.mean_ms) if tries and all(tries) else None
-            for row, tries in found.items()}
+    best = {row: min(filter(None, tries), key=attrgetter(compared(row)))
+            if tries and all(tries) else None for row, tries in found.items()}
     return {row: with_baseline(row, best) for row in best}
 
 
@@ -127,7 +149,7 @@ def ms(value: float | None) -> str:
 
 def instructions(row: Row, counts: Counts) -> int:
     """Per commit, or 0 if they were not counted."""
-    return max(counts.get(load, 0) for load in COUNTED_AS[row.system][row.load != "writers-1"])
+    return max(counts.get(load, 0) for load in COUNTED_AS[row.system][not row.load.endswith("-1")])
 
 
 def rate(row: Row, figures: Figures, counts: Counts) -> str:
@@ -153,8 +175,7 @@ def peer_wins(results: Results) -> Iterator[tuple[Row, list[str]]]:
         peer = results.get(rival)
         if not own or not peer:
             continue
-        field = "p99_ms" if LOADS[row.load].judged == "p99_ms" else "mean_ms"
-        ours, theirs = getattr(own, field), getattr(peer, field)
+        ours, theirs = getattr(own, compared(row)), getattr(peer, compared(row))
         if ours > theirs * (1 + TIE_PERCENT / 100):
             yield row, [load_title(row), f"{SYSTEMS[row.system]} {ms(ours)}",
                         f"{SYSTEMS[rival.system]} {ms(theirs)}"]

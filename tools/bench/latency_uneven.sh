@@ -1,0 +1,53 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # latency_guest.sh sets the variables
+# latency_uneven.sh - the loads of latency_guest.sh whose clients do not move in lock step, and the
+# links with jitter. The loads run on the node $client.
+
+# Gives every second follower the round trip $far_trip. $jitter is the standard deviation of a
+# packet's delay, in percent. Packets stay in order, because the link has a rate.
+uneven_links() {
+	local i delay spread=()
+	for i in "${NODES[@]}"; do
+		delay=$((round_trip / 2))
+		((i == leader || (i + nodes - leader) % nodes % 2)) || delay=$((${far_trip:-$round_trip} - delay))
+		[ "$jitter" = 0 ] || spread=("$((delay * jitter / 100))us" distribution normal)
+		uplink "$i" $delay "${spread[@]}" || return
+	done
+}
+
+# thinkers CLIENTS SIZE [OPTION]
+thinkers() { on "$client" propose -t "$1" -s "$2" --think --warm-up $(($1 * 6)) -n $((samples + $1 * 6)) "${@:3}"; }
+
+# poisson RATE SIZE [OPTION]
+poisson() { on "$client" propose -t 96 -r "$1" -s "$2" --random --warm-up 40 -n "$samples" "${@:3}"; }
+
+# bursts PERIOD_MS CLIENTS SIZE [OPTION]: the peers' TCP keeps its window, and their idle time is
+# expensive to simulate, so they get a short period. It is no multiple of their heartbeat interval.
+bursts() {
+	local period=$1 load each
+	[[ $system == @(ko|api) ]] || period=123
+	load=(on "$client" propose --burst "${period}ms" -t "$2" -s "$3" "${@:4}")
+	[ "$system" = libraft ] || { "${load[@]}" --warm-up $(($2 * 3)) -n $(($2 * 5)); return; }
+	# libraft's bursts are reported one by one, so that the report can leave out its stalls.
+	"${load[@]}" -n $(($2 * 3)) >/dev/null || return
+	each=$(for _ in {1..5}; do "${load[@]}" -n "$2" --seed 1 || exit; done) || return
+	echo "{\"parts\":[${each//$'\n'/,}]}"
+}
+
+# Each node has a client like an API server. The report merges their results.
+kubernetes() {
+	local i jobs=()
+	for i in "${NODES[@]}"; do
+		on "$i" mix -t 16 -r 60 --random --warm-up 20 -n 200 --seed $((1 + (i + nodes - leader) % nodes)) >"/run/mix.$i" &
+		jobs+=($!)
+	done
+	for i in "${jobs[@]}"; do wait "$i" || return; done
+	echo "{\"parts\":[$(cat /run/mix.? | paste -sd,)]}"
+}
+
+# drawn ROLE FUNCTION ARGUMENT...: libraft serves only its leader, so raft.ko's clients stay there too.
+drawn() {
+	[[ $1 != follower || $system == @(ko|libraft) ]] || client=$follower
+	"${@:2}"
+}
