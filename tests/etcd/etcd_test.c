@@ -173,12 +173,12 @@ static bool is_too_old(const char *command)
 static void newer_formats(void)
 {
 	start();
-	ok(is_too_old(STORE_MAGIC "\x04"), "a command of a newer format stops the replica");
+	ok(is_too_old(STORE_MAGIC "\x05"), "a command of a newer format stops the replica");
 	ok(is_too_old(STORE_MAGIC "\x01\xf8\x01\x01"), "so does an unknown field");
 	ok(is_too_old(STORE_MAGIC "\x01\x1a\x04\x12\x02\x78\x01"), "also inside a put");
-	ok(is_too_old(STORE_MAGIC "\x01\x58\x04"), "and a switch to a newer format");
+	ok(is_too_old(STORE_MAGIC "\x01\x58\x05"), "and a switch to a newer format");
 	ok(load_bytes(&s, (struct bytes){ "\0\0\0\3\xf8\x01\x01", 7 }) == too_old.text &&
-	   load_bytes(&s, (struct bytes){ "\0\0\0\2\x58\x04", 6 }) == too_old.text,
+	   load_bytes(&s, (struct bytes){ "\0\0\0\2\x58\x05", 6 }) == too_old.text,
 	   "a snapshot with an unknown item or a newer format is refused");
 }
 
