@@ -70,6 +70,7 @@ docs tests/tools/licences.sh tools
 docs tests/tools/page.sh scenarios
 docs tools/bench/count.sh count
 docs tools/bench/latency.sh latency
+docs tools/bench/latency_draw.py latency
 docs tools/dist/install.sh tools ports
 docs tools/lab/demo/shell-guest.sh -
 docs tools/lab/lib.sh -

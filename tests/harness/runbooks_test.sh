@@ -22,7 +22,7 @@ rejects "a case that never runs" 'no case follows' edited $cases '/^t .* t_reboo
 rejects "a step without a machine" 'on which machine' edited $reboot 's/^4\. \*\*On that machine\*\*/4. Now/'
 rejects "a gap in the numbers" 'has the number 8' edited $reboot 's/^7\. /8. /'
 rejects "a command without a prompt" 'neither a transcript' edited $reboot 's/# systemctl reboot/reboot/'
-rejects "no final check" 'last step is no check' edited $reboot '/^7\. /,/healthy/d'
+rejects "no final check" 'last step is no check' edited $reboot '/^7\. /,$s/raftctl health/raftctl status/'
 rejects "an endless loop" 'run for ever' edited $reboot 's/# systemctl reboot/# until reboot; do :; done/'
 rejects "no promise to the clients" 'what interruption' edited $reboot '/Interruption:/d'
 tap_done
