@@ -120,6 +120,19 @@ t_checks_restored() {
 }
 t "after a restore, a machine without raft-etcd fails --programs" t_checks_restored
 
+t_checks_before_snapshot() {
+	local i
+	rm -rf /run/raft
+	cluster g 3
+	for i in 1 2; do ns $i "$RAFT_TOOLS/example-total" g & done
+	is "$(total 1 5)" 5 "the total"
+	sleep 5
+	shows_now 3 snapshot 0
+	unhealthy 3 3 'NO PROGRAM' --programs
+	quietly passes 1 --programs
+}
+t "so does a machine without the group's state machine, before the first snapshot" t_checks_before_snapshot
+
 t_checks_state_machine() {
 	local i pid=()
 	rm -rf /run/raft
