@@ -67,7 +67,7 @@ mutant() {
 	kunit_module || return 0
 	RAFT_MUTANT=shell-self-check-repeats run_kunit &>$log || status=$?
 	tap_check "a mutant fails the run" [ $status != 0 ]
-	tap_check "its case is named" grep '^not ok.*update_test_self_check' $log
+	tap_check "its case is named" grep -q '^not ok.*update_test_self_check' $log
 }
 
 "$@"
