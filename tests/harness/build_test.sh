@@ -61,6 +61,8 @@ rejects "module.sh: a folder that kbuild cannot build in" 'blank or colon in its
 version() { "$tmp/tree/tools/dist/version.sh"; }
 history() { git -C "$tmp/tree" -c user.name=x -c user.email=x "$@"; }
 commit_at() { GIT_COMMITTER_DATE="$1" history commit -q --allow-empty -m x; }
+# If this tree is itself an archive, git has already replaced the placeholder.
+sed -i "s/^commit='[^']*'/commit='\$Format:%ct %H\$'/" "$tmp/tree/tools/dist/version.sh"
 history init -q
 history add Kbuild tools .gitattributes
 commit_at 2026-01-09T10:00:00Z
