@@ -63,14 +63,19 @@ stops_itself() {
 	stays_stopped "$1"
 }
 
-t_rollback() {
-	three
+# Node 3 goes back to before its own command "old".
+roll_back_third() {
 	save 3
 	ctl 3 propose old
 	stop 3
 	put_back 3
 	restart 1 2
 	resume 3
+}
+
+t_rollback() {
+	three
+	roll_back_third
 	stops_itself 3
 	has_log 1 old
 	on 3 leave g --force
@@ -102,12 +107,7 @@ t "so does a node that gets its forgotten commands in a snapshot, and a new log 
 t_rollback_last_log() {
 	three
 	ctl 3 propose kept
-	save 3
-	ctl 3 propose old
-	stop 3
-	put_back 3
-	restart 1 2
-	resume 3
+	roll_back_third
 	stops_itself 3
 	stop 1 2 3
 	! is_marked 1 || fail "a sound log is marked"
