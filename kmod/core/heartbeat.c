@@ -117,9 +117,9 @@ static u64 heartbeat_interval(const struct raft *r)
 	const struct raft_peer *p;
 
 	raft_for_each_peer(r, p) {
-		if (!p->heartbeat.lease_timeout || !raft_peer_votes(p) || !raft_peer_heard(r, p))
+		if (!raft_peer_votes(p) || !raft_peer_heard(r, p))
 			continue;
-		timeout = min(timeout, p->heartbeat.lease_timeout);
+		timeout = min(timeout, p->heartbeat.lease_timeout ?: timeout);
 		least = max(least, p->flow.window.path.smoothed / (RAFT_ROUNDS / 2));
 	}
 	if (timeout == r->cfg.election_timeout)

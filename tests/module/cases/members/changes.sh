@@ -262,6 +262,24 @@ t_lease_slow_clock() {
 }
 t "a time service that slows the clock down does not lengthen a lease" t_lease_slow_clock
 
+t_lease_distant() {
+	local i
+	cluster g 5
+	ctl "$leader" transfer g 3
+	for i in {1..5}; do ctl "$i" set g ElectionTimeout=2s Heartbeat=50ms; done
+	for i in 3 4 5; do ns $i tc qdisc replace dev eth0 root netem delay 200ms; done
+	sleep 3
+	ctl 2 set g ElectionTimeout=100ms Heartbeat=10ms
+	ctl 3 transfer g 1
+	sleep 10
+	shows 1 role leader
+	for i in {1..10}; do
+		at_least 1 lease_left_ns 1 || fail "the leader has no lease"
+		sleep 0.3
+	done
+}
+t "a near voter's short timeout does not keep distant voters from granting their first lease" t_lease_distant 5
+
 t_set() {
 	local ms
 	cluster g 3
