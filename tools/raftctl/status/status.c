@@ -114,6 +114,9 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 	if (service.exists)
 		return service.owns_log;
 	if (!snap->st.snapshot) {
+		/* A note is not worth reading a log that may be large, or on a disk that hangs. */
+		if (snap->st.failed || snap->st.window > snap->st.first)
+			return false;
 		ctl_service_inspect(snap, &service);
 		return service.owns_log;
 	}

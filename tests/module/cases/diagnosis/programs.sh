@@ -65,6 +65,18 @@ t_checks_service() {
 }
 t "a broken or stopped standby fails --programs, and keeps only the holder from stopping" t_checks_service 4
 
+t_status_reads_no_disk() {
+	local hook
+	cluster g 3 Memory=64K
+	hook=$(hooks 3)
+	two_servers
+	window_fill 1 other 300
+	until_true at_least 3 window 2
+	echo unread >"$hook"
+	quietly status_has 3 'full one day'
+}
+t "the status of a node without the service does not read a shared log from the disk" t_status_reads_no_disk 4
+
 t_checks_program() {
 	cluster g 3
 	two_servers --check 'test $NODE = 1' -- sleep infinity
