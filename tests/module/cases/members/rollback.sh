@@ -118,6 +118,16 @@ t_rollback_last_log() {
 }
 t "if only a marked log is left, recover warns and works" t_rollback_last_log
 
+t_rollback_backup() {
+	three
+	ctl 3 propose kept
+	roll_back_third
+	shows 3 failed invariant
+	ctl 3 backup g "$TMP/evidence" --local
+	"$RAFT_TOOLS/raftdump" "$TMP/evidence" | grep 'command from 3: kept'
+}
+t "until its restart, such a node gives a local backup, to compare diverged logs" t_rollback_backup
+
 t_rollback_two() {
 	create --force
 	joins 2
