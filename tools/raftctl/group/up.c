@@ -198,11 +198,12 @@ static void start_note(int fd, const struct raft_conf *conf, const char *log)
 }
 
 /* The start counts as a success, so that the unit keeps the node, and its status and alert show. */
-static void rollback_warn(int fd)
+static void rollback_warn(int fd, const char *name)
 {
 	struct raft_ioc_status st;
 
-	if (!raft_ioc_status(fd, &st, NULL) && ctl_was_rolled_back(&st))
+	if (!raft_ioc_attach(fd, name) && !raft_ioc_status(fd, &st, NULL) &&
+	    ctl_was_rolled_back(&st))
 		ctl_warn("%s: node %u stays FAILED, because it was rolled back or cloned: follow Documentation/runbooks/vm-snapshot.rst",
 			 st.name, st.node_id);
 }
@@ -274,7 +275,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		raft_logfile_started(path);
 		ctl_overrides_load(fd, conf);
 		ctl_unnamed_warn(fd);
-		rollback_warn(fd);
+		rollback_warn(fd, conf->name);
 	}
 	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf)))
 		start_note(fd, conf, path);

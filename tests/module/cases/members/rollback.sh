@@ -128,6 +128,16 @@ t_rollback_backup() {
 }
 t "until its restart, such a node gives a local backup, to compare diverged logs" t_rollback_backup
 
+t_rollback_second_group() {
+	three
+	snap 3 --empty
+	ctl 3 propose kept
+	roll_back_third
+	on 3 create h --force --log-size 1M
+	stays_stopped 3
+}
+t "up reports the mark while another group runs" t_rollback_second_group
+
 t_rollback_two() {
 	create --force
 	joins 2
