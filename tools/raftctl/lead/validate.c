@@ -63,8 +63,8 @@ static bool is_relative(const char *word, bool first)
 {
 	size_t digits = strspn(word, "0123456789"), arrows = strspn(word + digits, "<>");
 
-	/* Skip a redirection operator. */
-	if (arrows)
+	/* A command may begin with a redirection. */
+	if (first && arrows)
 		word += digits + arrows;
 	if (first)
 		return strchr(word, '/') && !strchr("/$~`", *word);

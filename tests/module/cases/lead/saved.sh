@@ -16,6 +16,7 @@ t_lead_saved() {
 	refused 1 'no service is saved' lead_on 1 --show
 	refused 0 'check: /nowhere/check: No such file' lead_on 1 --enable --post-up true --check '/nowhere/check -q'
 	refused 0 'only bash has /dev/tcp' lead_on 1 --enable --post-up true --check '</dev/tcp/127.0.0.1/80'
+	(cd "$TMP" && touch check.log && lead_on 1 --enable --post-up true --check 'true >./check.log')
 	refused 0 'post-up: /etc/passwd: Permission denied' lead_on 1 --enable --post-up '/etc/passwd>/dev/null'
 	is "$(errors lead_on 1 --enable --post-up '/bin/tru?' --pre-down /bin/true)" "" "warnings about hooks that work"
 	lead_on 1 --enable --stop 1s --addr 10.77.0.100/24%eth0 -- printf '[%s]' "${words[@]}"
