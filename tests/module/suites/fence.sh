@@ -3,12 +3,15 @@
 # fence.sh - raftctl lead --fence: the kernel panics before a second instance of the service starts,
 # and only if the first cannot be stopped. Each scenario of fence-guest.sh boots its own machine.
 # Time is simulated, so a busy host cannot trigger the fence. TAP on stdout.
+#
+#   fence.sh [STORY...]      by default all
 set -eu
 cd "$(dirname "$0")/../../.."
 . tests/module/service.sh
 . tests/tap.sh
 RAFT_KO=${RAFT_KO:-$(tools/lab/module.sh um --faults)}
 export RAFT_KO
+only=$*
 
 lives() { [ "$rc" = 0 ]; }
 panics() { [ -e "$out/doomed" ] && grep -q 'Kernel panic.*raft: g: fenced: node 1' "$out/log"; }
@@ -16,6 +19,7 @@ panics() { [ -e "$out/doomed" ] && grep -q 'Kernel panic.*raft: g: fenced: node 
 # story NAME lives|panics TEXT: run scenario NAME, and check that the guest survives or panics.
 story() {
 	local out=build/fence/$1 rc=0
+	[[ -z $only || " $only " == *" $1 "* ]] || return 0
 	TICKS=$out/ticks
 	rm -rf "$out"
 	mkdir -p "$out"
