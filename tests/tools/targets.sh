@@ -41,11 +41,11 @@ starts() {
 	has "$1" "$tmp/out" "make $2 starts"
 }
 
-# The targets in make help, and those in the manual's literal text and examples.
+# The targets in make help, and those in the manual's literal text and examples, but not in its links.
 named_targets() {
 	{
 		make -s -C "$top" help | grep -oP '(^make |also: |-install, )\K[a-z][\w.-]*|check-\w+'
-		git -C "$top" grep -hoP '(`|^    |&& |^ *\S*[$#] )make \K[a-z][\w./-]*' '*README*' Documentation
+		git -C "$top" grep -hoP '(``|`(?=[^`]*`(?!_))|^    |&& |^ *\S*[$#] )make \K[a-z][\w./-]*' '*README*' Documentation
 	} | sort -u
 }
 
