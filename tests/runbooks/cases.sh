@@ -51,6 +51,14 @@ t_upgrade() {
 			idle "the old module on machine $1"
 		at "$1" 'umount /dev/raft'
 	}
+	# Without CAP_SYS_ADMIN, raftctl reads /sys instead of mounting a sysfs of its own.
+	check_files() {
+		at "$1" "unshare -m sh -ec 'mount --bind /sys/class/raft_released /sys/class/raft
+			setpriv --bounding-set -sys_admin $text'"
+	}
+	for i in web store; do
+		substitute "raftctl checkconf $i --strict" check_files "the same, with the old module's groups in /sys/class/raft"
+	done
 	substitute 'apt install --only-upgrade ./*.deb' install_packages "today's programs replace the last release's, and raft-etcd restarts"
 	substitute 'rmmod raft' unload_module "both modules are loaded, and the machine's unused /dev/raft changes to today's"
 	ONLINE=1 ORDER=(2 3 1)
