@@ -160,17 +160,24 @@ t_recipe_access() {
 }
 t "a udev rule gives a Unix group access" t_recipe_access 1
 
-t_recipe_failover() {
+# floating_address I...: machine 1 forms a group with these machines. Machines 1 and 2 can serve.
+floating_address() {
 	local i
-	systemd_boot 1 2
+	systemd_boot 1 "$@"
 	at 1 'raftctl create web --log-size 1M --force' >"$TMP/token"
-	at 2 'raftctl join web 10.77.0.1' <"$TMP/token"
+	for i; do at "$i" 'raftctl join web 10.77.0.1' <"$TMP/token"; done
 	for i in 1 2; do
 		at $i "$(printed use/failover 'raftctl lead web --enable' | sed "s/192.0.2/10.77.0/; s/'curl.*'/true/")"
 	done
 	sleep 15
 	follow 1 use/failover 'raftctl lead web --status' | grep 'node 1'
+}
+
+t_recipe_failover() {
+	floating_address 2
 	follow 1 use/failover 'systemctl status'
+	refused 1 NEEDED systemd_on 1 'raftctl health web --may-stop >&2'
+	follow 2 use/failover 'raftctl health web --programs'
 	follow 1 use/failover 'systemctl stop raft-lead'
 	sleep 15
 	ip -n n2 address | grep -F 10.77.0.10/
@@ -179,6 +186,19 @@ t_recipe_failover() {
 	is "$(output ip -n n2 address show to 10.77.0.10)" "" "the address of the removed service"
 }
 t "a floating address moves for maintenance" t_recipe_failover 2
+
+maintenance() { example Documentation/use/failover.rst Maintenance "$2" | systemd_on "$1" 'sh -e >&2'; }
+t_recipe_maintenance() {
+	floating_address 2 3
+	maintenance 1 1
+	ip -n n2 address | grep -F 10.77.0.10/
+	refused 1 'NO STANDBY' maintenance 2 1
+	unit_is 2 active raft-lead@web
+	maintenance 1 2
+	maintenance 2 1
+	ip -n n1 address | grep -F 10.77.0.10/
+}
+t "the steps for maintenance move the address only while a standby works" t_recipe_maintenance
 
 etcd_answers() { at 1 "sleep 8; curl -s http://127.0.0.1:2379/v3/kv/range -d '{\"key\":\"Zm9v\"}' | grep '$1'"; }
 t_recipe_etcd_password() {
@@ -200,7 +220,8 @@ t_recipe_kubernetes() {
 		openssl req -x509 -newkey ed25519 -noenc -subj /CN=test -keyout server.key -out server.crt
 		cp server.crt ca.crt'
 	example $page "Start raft-etcd" 1 | at 1 'cat >/etc/default/raft-etcd'
-	is "$(example $page "Start raft-etcd" 2 | at 1 'timeout 60 sh -e')" ok "the answer of /readyz"
+	is "$(example $page "Start raft-etcd" 2 | at 1 'timeout 60 sh -e')" "demo: healthy" "the page's check"
+	is "$(at 1 'curl -sf http://127.0.0.1:2381/readyz')" ok "the answer of /readyz"
 	at 1 'journalctl -u raft-etcd@demo' | grep '10.77.0.1:2379 requires a client certificate'
 }
 t "raft-etcd@ starts with the options for Kubernetes" t_recipe_kubernetes 1
