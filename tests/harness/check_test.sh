@@ -85,6 +85,21 @@ steps 'echo "ok - $1"; setsid -w tests/hung.sh now; :'
 CHECK_LIMIT=2 rejects "a step that hangs" 'time limit after .* in tests/hung.sh now$' check unit
 accepts "its processes are gone" flock -w 60 build/lock true
 
+# The mock step kills check.sh while bash is parsing a long command substitution.
+cp tests/runner/processes.sh build/processes.sh
+cat >>tests/runner/processes.sh <<-'END'
+	sleep() { eval ": \"\$(: $(printf 'word %.0s' {1..50000}))\""; }
+END
+steps 'exec 9>build/lock; flock 9; sleep 0.5; kill $PPID; sleep 600'
+interrupt() {
+	for _ in {1..5}; do
+		CHECK_LIMIT=20 check unit || [ $? -gt 128 ]
+		flock -w 60 build/lock true
+	done
+}
+accepts "one signal ends the run and its steps" interrupt
+mv build/processes.sh tests/runner
+
 # The mock kernel build waits for a later step, so check.sh must run that step in parallel.
 steps 'for _ in {1..600}; do [ -e build/cases_vm ] || [ "$1" != kernels ] || sleep 0.1; done
 [ "$1" != kernels ] || { [ -e build/cases_vm ] && sleep 0.5; } || exit
