@@ -24,6 +24,7 @@ UNEVEN='jitter-*|bursts-*|kubernetes|distant|*drawn-*'
 REALTIME_IO=/sys/module/raft/parameters/realtime_io
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
+DISTANT_TRIP=10000
 nodes=3 far_trip='' jitter=0 sigma=0 sector=512 seed=1
 # shellcheck disable=SC1090
 case $network in
@@ -84,6 +85,8 @@ cluster_up() {
 	restart) KO_LOG=256M ;;
 	zeroed*) preload=$RAFT_TOOLS/bench-zeroed.so ;;
 	shared-bulk-realtime) echo Y >$REALTIME_IO || return ;;
+	# Start on the slow links. Otherwise the load would also measure a change of route.
+	distant) for i in "${NODES[@]}"; do uplink "$i" $((DISTANT_TRIP / 2)) || return; done ;;
 	esac
 	disks 0 0 0
 	# Go's runtime polls every 20 us, so etcd keeps the default timer slack. With several threads, it
@@ -240,7 +243,7 @@ measure() {
 	# With this median and spread, a durable write still takes 1 ms on average.
 	[[ $1 != @(jitter-*|kubernetes) ]] || jitter=20 sigma=775 durable=741
 	[ "$1" != kubernetes ] || far_trip=2000
-	[ "$1" != distant ] || round_trip=10000 durable=100 iops=0
+	[ "$1" != distant ] || round_trip=$DISTANT_TRIP durable=100 iops=0
 	[[ $1 != @(bulk-*|*-fast) ]] || iops=16000 mb_per_s=1000
 	[[ $1 != shared-* ]] || scheduler=mq-deadline durable=1000 mb_per_s=125
 	say "$network $system $*"
