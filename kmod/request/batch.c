@@ -16,6 +16,8 @@
  *
  * Sharing a disk write saves a proposal at most the time of one write.  So if the latency is mostly
  * that of a distant network, a proposal is held no longer than that, and batches are not merged.
+ * But a batch also saves CPU time and log space.  So however fast the disk is, a proposal may be
+ * held for 1/128 of the round trip, which adds less than 1 % to its latency.
  *
  * The first held proposal arms the timer, so later proposals need not wake the owner thread.
  *
@@ -94,7 +96,7 @@ void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
 		batch->merging = false;
 	} else if (!--batch->expected && ++batch->streak >= MERGE_STREAK &&
 		   is_power_of_2(batch->streak) && batch->latency <= MERGE_LATENCY &&
-		   !batch->merging && !batch->distant_write) {
+		   !batch->merging && !batch->distant_hold) {
 		batch->merging = true;
 		batch->until = now + 2 * batch->latency;
 	}
@@ -111,8 +113,8 @@ void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, 
 		return;
 	batch->latency = now - w->taken_at;
 	batch->expected_until = now + min_t(u64, batch->latency / 4, RAFT_BATCH_HOLD_NS);
-	if (batch->distant_write)
-		batch->expected_until = min(batch->expected_until, now + batch->distant_write);
+	if (batch->distant_hold)
+		batch->expected_until = min(batch->expected_until, now + batch->distant_hold);
 }
 
 /*

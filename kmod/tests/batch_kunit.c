@@ -75,6 +75,18 @@ static void raft_batch_test_distant(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, batch.until, T0 + LATENCY / 100);
 }
 
+/* A very fast disk does not turn off group commit in a distant group. */
+static void raft_batch_test_distant_fast_disk(struct kunit *test)
+{
+	struct raft_batch batch;
+
+	raft_batch_init(&batch);
+	raft_batch_set_delays(&batch, LATENCY, LATENCY / 10000);
+	answer(&batch, 2, LATENCY, T0);
+	KUNIT_EXPECT_EQ(test, pass(&batch, 1, T0 + LATENCY / 1000), 0);
+	KUNIT_EXPECT_LE(test, batch.until, T0 + LATENCY / 100);
+}
+
 /* Clients that are answered together go together again, and only the last one wakes the owner. */
 static void raft_batch_test_together(struct kunit *test)
 {
@@ -224,6 +236,7 @@ static void raft_batch_test_stop(struct kunit *test)
 static struct kunit_case raft_batch_cases[] = {
 	KUNIT_CASE(raft_batch_test_alone),
 	KUNIT_CASE(raft_batch_test_distant),
+	KUNIT_CASE(raft_batch_test_distant_fast_disk),
 	KUNIT_CASE(raft_batch_test_together),
 	KUNIT_CASE(raft_batch_test_gone),
 	KUNIT_CASE(raft_batch_test_slow),
