@@ -8,7 +8,8 @@ RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELE
 VERSION_NUMBERS := $(shell printf '%s\n' $(RELEASED_VERSIONS) | tac | awk '{ print "-DVERSION_" toupper($$1) "=" NR }')
 
 # What shim.c converts, and members that only one of the two cores has: see layout.py.
-SHIM_HANDLES_0ab13b68 := config hard_state persist update status peer_status
+SHIM_HANDLES_c4686585 := config hard_state persist update status peer_status
+SHIM_HANDLES_0ab13b68 := $(SHIM_HANDLES_c4686585)
 SHIM_HANDLES_98e9e5e0 := $(SHIM_HANDLES_0ab13b68)
 SHIM_HANDLES_2b337fc3 := $(SHIM_HANDLES_98e9e5e0)
 SHIM_HANDLES_556d589b := $(SHIM_HANDLES_2b337fc3) window.lowest event.log_reserve event.space

@@ -21,7 +21,7 @@ where=$1 tier=$2 versions=("${RELEASED_VERSIONS[@]}")
 [ $# = 2 ] || versions=("$3")
 
 # The versions between the newest and the oldest run these cases only in the long tier.
-LONG_CASES='t_rolling|t_stays|t_join_ends|t_live_quorum|t_reserve|t_etcd_join|t_etcd_add_old|t_etcd_old_names'
+LONG_CASES='t_rolling|t_stays|t_join_ends|t_live_quorum|t_reserve|t_etcd_join|t_etcd_old_names'
 
 is_thorough() {
 	[[ $tier == long || $tier == full && $version == @("${RELEASED_VERSIONS[0]}"|"${RELEASED_VERSIONS[-1]}") ]]

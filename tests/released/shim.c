@@ -134,6 +134,12 @@ static u64 released_evictable(const struct raft *r)
 }
 #endif
 
+#if VERSION < VERSION_C4686585
+#define SINCE_C4686585(...)
+#else
+#define SINCE_C4686585(...)	__VA_ARGS__
+#endif
+
 #define COPY(field)	.field = from->field
 
 static struct released_config old_config(const struct raft_config *from)
@@ -158,6 +164,7 @@ static struct released_hard_state old_hard_state(const struct raft_hard_state *f
 		COPY(term), COPY(vote), COPY(commit), COPY(reach),
 		COPY(reach_term), SINCE_094D15E(COPY(promise), COPY(incarnation))
 		SINCE_6C57F27(, COPY(history), COPY(conflict))
+		SINCE_C4686585(, COPY(rolled_back))
 	};
 }
 

@@ -422,7 +422,12 @@ t "an old node is named in a group with a key, and works on in a group without" 
 # Keys and values must be base64. Any word of four letters or digits qualifies.
 
 daemons=()
-case $RELEASED in 094d15e) released_format=1 ;; 6c57f27) released_format=2 ;; *) released_format=3 ;; esac
+case $RELEASED in
+094d15e) released_format=1 ;;
+6c57f27) released_format=2 ;;
+c4686585) released_format=4 ;;
+*) released_format=3 ;;
+esac
 
 daemon_up() {
 	: >"$TMP/daemon.$1"
@@ -511,11 +516,13 @@ t_etcd_store() {
 	start released
 	daemon_up 1
 	hand_over today 1
-	stores_format 1 4
-	daemon_down 1
-	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
-	daemon_up 1 --format $released_format
-	stores_format 1 $released_format
+	if [ $released_format != 4 ]; then
+		stores_format 1 4
+		daemon_down 1
+		refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+		daemon_up 1 --format $released_format
+		stores_format 1 $released_format
+	fi
 	hand_over released 3
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1

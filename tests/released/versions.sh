@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034
 # versions.sh - the released versions, newest first. Source it.
 
-RELEASED_VERSIONS=(0ab13b68 98e9e5e0 2b337fc3 556d589b 18b4598d 6c57f27 094d15e 24b59c5)
+RELEASED_VERSIONS=(c4686585 0ab13b68 98e9e5e0 2b337fc3 556d589b 18b4598d 6c57f27 094d15e 24b59c5)
 NO_HISTORY="this clone's history does not reach back to that version"
 
 has_version() { git -C "${BASH_SOURCE[0]%/*}" cat-file -e "$1^{commit}" 2>/dev/null; }
