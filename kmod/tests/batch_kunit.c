@@ -81,7 +81,7 @@ static void raft_batch_test_distant_fast_disk(struct kunit *test)
 	struct raft_batch batch;
 
 	raft_batch_init(&batch);
-	raft_batch_set_delays(&batch, LATENCY, LATENCY / 10000);
+	raft_batch_set_delays(&batch, LATENCY, LATENCY / 2000);
 	answer(&batch, 2, LATENCY, T0);
 	KUNIT_EXPECT_EQ(test, pass(&batch, 1, T0 + LATENCY / 1000), 0);
 	KUNIT_EXPECT_LE(test, batch.until, T0 + LATENCY / 100);
