@@ -18,7 +18,7 @@ count=0 judged=0 only=()
 
 # --- For tests -------------------------------------------------------------
 
-fail() { echo "$*" >&2; exit 1; }
+fail() { echo "$*" >&2; note_failure; exit 1; }
 is() { [ "$1" = "$2" ] || fail "$3: '$1', not '$2'"; }
 # isnt GOT BAD WHAT: GOT must be neither empty nor BAD.
 isnt() { [ -n "$1" ] && [ "$1" != "$2" ] || fail "$3: '$1'"; }
@@ -125,14 +125,15 @@ unload() {
 same_logs() {
 	local name=$1
 	shift
-	until_true logs_same "$name" "$@" || {
+	until_true compare_logs_once "$name" "$@" || {
 		cat "$TMP/differ" >&2
 		fail "the logs of $name are not the same after $RAFT_PATIENCE s"
 	}
 	raft_log "$name" "$1" >"$TMP/log"
 }
 
-logs_same() {
+# One attempt of same_logs. Returns 1 if a log is only shorter than another.
+compare_logs_once() {
 	local name=$1 i n
 	shift
 	: >"$TMP/differ"
@@ -247,17 +248,42 @@ klog_mark() { echo "$*" >/dev/kmsg; }
 # The kernel's log since the line that names this test.
 klog_since() { dmesg | awk -v mark="raft-test $1 begins" 'index($0, mark) { n = NR } { l[NR] = $0 } END { for (i = n; i <= NR; i++) print l[i] }'; }
 
+# note_failure [WHAT]: records where the running test is: the file, line and source text of each
+# call, innermost first. The record goes to a file, because tests redirect and compare stderr.
+note_failure() {
+	local i file line text
+	[ -n "${FAILURE_NOTES:-}" ] || return 0
+	{
+		[ $# = 0 ] || echo "$*"
+		for ((i = 1; i < ${#FUNCNAME[@]}; i++)); do
+			[ "${FUNCNAME[i]}" != run_limited ] || break
+			[ "${FUNCNAME[i]}" != fail ] || continue
+			file=${BASH_SOURCE[i]} line=${BASH_LINENO[i - 1]}
+			# In the handler of a signal, bash gives the innermost call line 1.
+			[ "$line" != 1 ] || { echo "    in ${FUNCNAME[i]}, ${file#"$TOP"/}"; continue; }
+			mapfile -t -s $((line - 1)) -n 1 text <"$file"
+			read -r text <<<"${text[*]}"
+			echo "    at ${file#"$TOP"/}:$line: $text"
+		done
+	} >>"$FAILURE_NOTES"
+}
+
 # run_limited FUNC: runs FUNC in its own process group, for at most TEST_LIMIT seconds. The group is
 # always killed afterwards, so that a failed test's background load cannot disturb later tests.
 run_limited() {
 	local pid watch rc=0
 	echo "$1" >"$LOG.running"
+	: >"$LOG.notes"
 	set -m
 	(
 		set +e
 		(set -e; false; exit 0)
 		[ $? = 1 ] || fail "set -e has no effect: t must not run in a condition, or before a ||"
-		set -eu
+		set -eEu
+		FAILURE_NOTES=$LOG.notes
+		trap 'note_failure "status $? from: $BASH_COMMAND"' ERR
+		# No test uses this signal. It also ends the command for which the test waits.
+		trap 'note_failure "interrupted: $BASH_COMMAND"; exit 1' VTALRM
 		prepare
 		"$1"
 		unload
@@ -267,6 +293,8 @@ run_limited() {
 	(
 		sleep "$TEST_LIMIT"
 		echo "takes longer than $TEST_LIMIT s" >&2
+		kill -VTALRM -- -$pid
+		sleep 5
 		kill -KILL $pid
 	) >&2 &
 	watch=$!
@@ -308,7 +336,12 @@ t() {
 	0) tap_pass "$name # $((SECONDS - t0)) s" ;;
 	4) tap_skip "$name" "$(<"$TMP/skip")" ;;
 	*)
-		{ tail -n 25 "$LOG"; echo "kernel log:"; grep -vE "br0:|(entered|left) (allmulticast|promiscuous)" "$LOG.k" | tail -n 40; } >"$LOG.s"
+		{
+			tail -n 25 "$LOG"
+			tail -n 14 "$LOG.notes"
+			echo "kernel log:"
+			grep -vE "br0:|(entered|left) (allmulticast|promiscuous)" "$LOG.k" | tail -n 40
+		} >"$LOG.s"
 		tap_fail "$name" "$LOG.s"
 		;;
 	esac

@@ -22,6 +22,7 @@ export PATH=$root/usr/sbin:$PATH LD_LIBRARY_PATH=$lib
 
 eventually() {
 	for _ in {1..30}; do "$@" 2>"$tmp/err" && return; sleep 1; done
+	echo "timed out after 30 s, waiting for: $*" >>"$tmp/err"
 	return 1
 }
 

@@ -128,7 +128,7 @@ exec {RAFT_SILENT_PIPE}<> <(:)
 until_true() {
 	local end=$((SECONDS + RAFT_PATIENCE))
 	until "$@"; do
-		[ $SECONDS -lt $end ] || return 1
+		[ $SECONDS -lt $end ] || { echo "timed out after $RAFT_PATIENCE s, waiting for: $*" >&2; return 1; }
 		read -r -t 0.1 -u "$RAFT_SILENT_PIPE" _ || :
 	done
 }

@@ -53,7 +53,7 @@ export HOSTS='10.77.0.1 10.77.0.2 10.77.0.3' SSH='ssh -F /run/ssh_config' DIR=/r
 eventually() {
 	local end=$((SECONDS + 60))
 	until "$@"; do
-		[ $SECONDS -lt $end ] || return 1
+		[ $SECONDS -lt $end ] || { echo "timed out after 60 s, waiting for: $*" >&2; return 1; }
 		sleep 1
 	done
 }
