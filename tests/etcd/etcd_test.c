@@ -422,7 +422,7 @@ static bool loads_reversed_lengths(void)
 /* These files never change, because users have stored such bytes. */
 static void golden(void)
 {
-	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the snapshots of 094d15e");
+	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the snapshots of format 1");
 	ok(matches_golden("tests/golden/etcd-2.hex"), "the golden log of the second format");
 	ok(loads_reversed_lengths(), "a snapshot of 0.1 from a big-endian machine");
 	ok(matches_golden("tests/golden/etcd-3.hex"), "the golden log of the third format");

@@ -8,10 +8,31 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-copy tests/tap.sh tests/released/{run.sh,versions.sh,distinct.py} tools/lab/lib.sh
+# shellcheck source=tests/released/select.sh
+. tests/released/select.sh
+accepts "a release is since itself" is_since 0.4 0.4
+accepts "... and since its predecessor" is_since 0.3 0.4
+accepts "... and since the oldest" is_since "${RELEASES[-1]}" 0.4
+rejects "... but not since its successor" '' is_since 0.5 0.4
+misspelt() { is_before 0.40 0.4 || :; }
+rejects "a misspelt release ends the script" 'no release is called 0.40' misspelt
+
+tests=("${UPGRADE_CASES[@]}" "${RELEASED_SCENARIOS[@]}")
+in_tier() { local release; for release in "${RELEASES[@]}"; do selected "$1" "$release" "${@:2}"; done; }
+accepts "the full tier runs each case and scenario with some release" \
+	diff <(in_tier full "${tests[@]}" | sort -u) <(printf '%s\n' "${tests[@]}" | sort -u)
+runs_with() { [ "$(in_tier "$2" "$3" | wc -l)" = "$1" ]; }
+accepts "a mixed group runs with three releases in the full tier" runs_with 3 full t_rolling
+accepts "... and with all in the long tier" runs_with ${#RELEASES[@]} long t_rolling
+accepts "... or with one, if it applies to none of the three" runs_with 1 full t_etcd_old_jump
+accepts "a stored file is opened for each release" runs_with ${#RELEASES[@]} full t_resize
+listed() { sed -nE 's/^(0\.\S+) +([0-9a-f]{7,}) .*/\1 \2/p' Documentation/releases.rst | xargs; }
+accepts "releases.rst names the same commits" test "$(listed)" = "${RELEASE_TABLE[*]}"
+
+copy tests/tap.sh tests/released/{run.sh,select.sh,upgrade-guest.sh,versions.sh,distinct.py} tests/scenarios/released tools/lab/lib.sh
 cd "$tmp/tree" || exit 2
 accepts "a missing release is skipped" tests/released/run.sh sim quick
-says '24b59c5 [#] SKIP missing .*unshallow'
+says '0.1.20261127 [#] SKIP missing .*unshallow'
 
 cases=tests/module/cases/raftctl/some.sh
 stand_in $cases 'SIZE=1

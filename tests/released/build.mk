@@ -3,20 +3,19 @@
 #   raft-sim-VERSION        the simulator with that core beside today's
 #   released/VERSION/disk   disk.c with that disk format; released/disk has today's
 
-RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASED_VERSIONS[*]}')
-# -DVERSION_<COMMIT>=N for each, counting from the oldest.
-VERSION_NUMBERS := $(shell printf '%s\n' $(RELEASED_VERSIONS) | tac | awk '{ print "-DVERSION_" toupper($$1) "=" NR }')
+RELEASES := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASES[*]}')
+version_macro = VERSION_$(subst +,_,$(subst .,_,$1))
+# -DVERSION_0_7=N and so on, counting from the oldest.
+VERSION_NUMBERS := $(shell printf '%s\n' $(foreach v,$(RELEASES),$(call version_macro,$v)) | tac | awk '{ print "-D" $$1 "=" NR }')
 
 # What shim.c converts, and members that only one of the two cores has: see layout.py.
-SHIM_HANDLES_c4686585 := config hard_state persist update status peer_status
-SHIM_HANDLES_0ab13b68 := $(SHIM_HANDLES_c4686585)
-SHIM_HANDLES_98e9e5e0 := $(SHIM_HANDLES_0ab13b68)
-SHIM_HANDLES_2b337fc3 := $(SHIM_HANDLES_98e9e5e0)
-SHIM_HANDLES_556d589b := $(SHIM_HANDLES_2b337fc3) window.lowest event.log_reserve event.space
-SHIM_HANDLES_18b4598d := $(SHIM_HANDLES_556d589b) event.log_block event.no_room window.away
-SHIM_HANDLES_094d15e := $(SHIM_HANDLES_18b4598d) change.force change.verified
-SHIM_HANDLES_6c57f27 := $(SHIM_HANDLES_094d15e) window.other_groups window.shared_timeout window.acks
-SHIM_HANDLES_24b59c5 := $(SHIM_HANDLES_094d15e) event.unread_since
+# A release without a line of its own has only the first list.
+SHIM_HANDLES := config hard_state persist update status peer_status
+SHIM_HANDLES_0.3 := window.lowest event.log_reserve event.space
+SHIM_HANDLES_0.2 := $(SHIM_HANDLES_0.3) event.log_block event.no_room window.away
+SHIM_HANDLES_0.1+20261229 := $(SHIM_HANDLES_0.2) change.force change.verified
+SHIM_HANDLES_0.1+20261230 := $(SHIM_HANDLES_0.1+20261229) window.other_groups window.shared_timeout window.acks
+SHIM_HANDLES_0.1+20261127 := $(SHIM_HANDLES_0.1+20261229) event.unread_since
 
 # Each core is linked by itself first, so that calls between its files are not wrapped.
 $(B)/released/today.o: $(call objects,plain,$(filter kmod/%,$(SIM_SRC)))
@@ -39,9 +38,9 @@ $2/released.h: $(addprefix tests/released/,shim.sh cached.sh renamed.sed)
 $2/shim.o: $(addprefix tests/released/,shim.c layout.py build.mk) $2/released.h \
 		$(B)/released/today.o tools/sim/world/world.h tools/sim/state/state.h
 	$(COMPILER_plain) $(HOSTFLAGS_EXTRA) $(INCLUDES) -Itools/sim -I$2 \
-		$(VERSION_NUMBERS) -DVERSION=VERSION_$$(shell echo $1 | tr a-f A-F) -Werror=undef \
+		$(VERSION_NUMBERS) -DVERSION=$(call version_macro,$1) -Werror=undef \
 		-Wno-missing-prototypes -fno-eliminate-unused-debug-types -c -o $2/unchecked.o $$<
-	tests/released/layout.py $2/unchecked.o $(SHIM_HANDLES_$1)
+	tests/released/layout.py $2/unchecked.o $(SHIM_HANDLES) $(SHIM_HANDLES_$1)
 	mv $2/unchecked.o $$@
 
 $(B)/raft-sim-$1: $(B)/released/wrap
@@ -49,8 +48,8 @@ $$(call program,raft-sim-$1,plain,$(filter-out kmod/%,$(SIM_SRC)) $(B)/released/
 	$2/prefixed/core.o @$(B)/released/wrap -lsodium)
 
 $2/disk: tests/released/disk.c $2/released.h $(call objects,plain,tools/lib/env/crc32c.c)
-	$(CC) $(HOSTFLAGS) -Wno-unused-function -DVERSION_$1 \
+	$(CC) $(HOSTFLAGS) -Wno-unused-function -D$(call version_macro,$1) \
 		$(addprefix -I$2/renamed/,tools/lib/env tools/lib kmod/core kmod) -c -o $$@.o $$<
 	$(CC) -Wl,--gc-sections -o $$@ $$@.o $2/renamed/core.o $$(filter %.o,$$^)
 endef
-$(foreach v,$(RELEASED_VERSIONS),$(eval $(call released_rules,$v,$(B)/released/$v)))
+$(foreach v,$(RELEASES),$(eval $(call released_rules,$v,$(B)/released/$v)))

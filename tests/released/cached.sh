@@ -9,13 +9,16 @@
 #   cached.sh VERSION module KERNEL    raft.ko
 #   cached.sh VERSION twin KERNEL      raft_released.ko, which can be loaded beside raft.ko
 #
-# The key of a build is the version, the compiler, the kernel, and the functions of its recipe as
+# The key of a build is the commit, the compiler, the kernel, and the functions of its recipe as
 # bash prints them, which is without comments. Paths in a recipe are those of the released tree.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../tools/lab/lib.sh"
+# shellcheck source=tests/released/versions.sh
+. "$(dirname "$0")/versions.sh"
 [ $# -ge 2 ] || die "usage: cached.sh VERSION core|programs|library|tests|module KERNEL|twin KERNEL"
 version=$1 part=$2 KDIR='' ARCH=''
+commit=$(commit_of "$version")
 
 unpack() { git -C "$LAB/../.." archive "$@" | tar -x; }
 
@@ -32,7 +35,7 @@ build_core() {
 # Unoptimised, because they take longer to compile than to run.
 make_programs() {
 	sed -i 's/ -O2\b//' {tools,tests}/*/build.mk
-	make -j"$(nproc)" VERSION="$version" "${@/#/build/}"
+	make -j"$(nproc)" VERSION="$commit" "${@/#/build/}"
 }
 
 build_programs() {
@@ -40,7 +43,8 @@ build_programs() {
 	[ ! -d tools/etcd ] || programs+=(raft-etcd)
 	# This version's history clients misreport a write that arrives in a snapshot. Build the
 	# next version's clients against the old header.
-	[ "$version" != 24b59c5 ] || unpack 094d15e 'tests/module/history*.[ch]' 'tools/lincheck/*.[ch]'
+	is_since 0.1+20261229 "$version" ||
+		unpack "$(commit_of 0.1+20261229)" 'tests/module/history*.[ch]' 'tools/lincheck/*.[ch]'
 	make_programs "${programs[@]}"
 	mv "${programs[@]/#/build/}" ../out
 }
@@ -55,7 +59,7 @@ build_library() {
 }
 
 build_tests() {
-	! grep -q guest-programs tests/module/host.sh || make -j"$(nproc)" VERSION="$version" guest-programs
+	! grep -q guest-programs tests/module/host.sh || make -j"$(nproc)" VERSION="$commit" guest-programs
 	# shellcheck disable=SC2046
 	make_programs raftctl raftdump raftmklog raft-bench $(grep -oP ' build/\K[\w-]+' tests/module/host.sh)
 	mv ./* ../out
@@ -72,7 +76,7 @@ build_module() {
 }
 
 kbuild() {
-	make -j"$(nproc)" -C "$KDIR" "ARCH=$ARCH" "M=$PWD" "RAFT_MODULE_VERSION=$version" modules
+	make -j"$(nproc)" -C "$KDIR" "ARCH=$ARCH" "M=$PWD" "RAFT_MODULE_VERSION=$commit" modules
 	mv ./*.ko ../out
 }
 
@@ -99,7 +103,7 @@ build_twin() {
 		kbuild
 		return
 	fi
-	[ "$version" != 24b59c5 ] || sed -i 's/\bin_use/wal_&/g' kmod/wal.c
+	is_since 0.1+20261229 "$version" || sed -i 's/\bin_use/wal_&/g' kmod/wal.c
 	sed -i '/^obj-m/,$d; s|^CFLAGS_kmod/main.o :=|ccflags-y +=|' Kbuild
 	printf '%s\n' 'ccflags-y += -w -g0' 'obj-m := raft_released.o' 'raft_released-y := kmod/trace.o' >>Kbuild
 	for dir in kmod/ kmod/*/; do
@@ -121,7 +125,7 @@ if [[ ${helpers[*]} == kbuild* ]]; then
 	vars=$("$LAB/kernel.sh" "${3:?which kernel?}")
 	eval "$vars"
 fi
-key=$({ echo "$KDIR"; gcc --version | sed -n 1p; declare -f "build_$part" "${helpers[@]}"; } | sha1sum)
+key=$({ echo "$commit $KDIR"; gcc --version | sed -n 1p; declare -f "build_$part" "${helpers[@]}"; } | sha1sum)
 result=$CACHE/released/$version-$part-${key:0:12}
 
 [ -d "$result" ] || lab_lock "released-$version-$part"
@@ -133,7 +137,7 @@ if [ ! -d "$result" ]; then
 	use_ccache
 	unset MAKEFLAGS MAKELEVEL HOSTFLAGS_EXTRA FAULTS CC
 	# In the background, because set -e has no effect before a ||.
-	(cd "$work/tree"; unpack "$version"; "build_$part") >"$work/log" 2>&1 &
+	(cd "$work/tree"; unpack "$commit"; "build_$part") >"$work/log" 2>&1 &
 	wait $! || die "the build failed, see $work/log"
 	mv "$work/out" "$result"
 	rm -rf "$work"

@@ -34,7 +34,7 @@ static void hard_state(struct disk_env *env, u64 term, u32 vote)
 	env->st.commit = env->tail.index;
 	env->st.reach = env->tail.index;
 	env->st.reach_term = env->tail.term;
-#ifndef VERSION_24b59c5
+#ifndef VERSION_0_1_20261127
 	env->st.promise = 300000000;
 #endif
 	img_durable(env);
@@ -76,7 +76,7 @@ static void compare(struct disk_env *env)
 	EXPECT(env, got->base.lap == want->base.lap);
 	EXPECT(env, got->base.pos == want->base.pos);
 	EXPECT(env, got->base.crc == want->base.crc);
-#ifndef VERSION_24b59c5
+#ifndef VERSION_0_1_20261127
 	EXPECT(env, got->promise == (promise_lost ? 0 : want->promise));
 #endif
 }

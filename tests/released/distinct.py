@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""distinct.py VERSION [NEWER...] - prints the tests of raftctl in VERSION that neither a NEWER
-version nor the work tree shares: host scripts, and module cases.
+"""distinct.py COMMIT [NEWER...] - prints the tests of raftctl in COMMIT that neither a NEWER
+commit nor the work tree shares: host scripts, and module cases.
 
 Two tests are the same if their text is, apart from comments. The text of a case includes the
 functions that it calls, the variables of its file, and the documents that it follows."""
@@ -24,8 +24,8 @@ RIG = {"t", "long", "realtime", "cleanup", "prepare", "on_machine", "dmsetup", "
        "until_true", "fail"}
 
 
-def released_files(version):
-    archive = subprocess.check_output(["git", "archive", version, *FOLDERS])
+def released_files(commit):
+    archive = subprocess.check_output(["git", "archive", commit, *FOLDERS])
     with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
         return {m.name: tar.extractfile(m).read().decode() for m in tar if m.name.endswith(TEXT)}
 

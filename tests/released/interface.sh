@@ -13,7 +13,7 @@ tree=$(tests/released/cached.sh "$version" tests)
 # that a restart makes a node forget for how long it promised not to vote. t_slip_empty_snapshot
 # expects that a full log refuses a membership change.
 outdated='t_badinput|t_slip_empty_snapshot' functions=()
-[ "$version" != 24b59c5 ] || outdated='t_badinput|t_ctl_down_transfers'
+[ "$version" != 0.1+20261127 ] || outdated='t_badinput|t_ctl_down_transfers'
 # shellcheck disable=SC2046
 [ $# -gt 0 ] || mapfile -t functions < <(cd "$tree/tests/module/cases" &&
 	grep -hoP '^t ".*" \Kt_\w+' $(find . -regex '\./\(\(27\|40\|50\|7[02]\)-\|\(device\|raftctl\)/\).*') | grep -vxE "$outdated")

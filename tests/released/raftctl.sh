@@ -10,16 +10,17 @@ cd "$(dirname "$0")/../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 . tests/runner/needs.sh
+. tests/released/versions.sh
 version=${1:?usage: raftctl.sh VERSION TEST...}
 shift
-: "${1:?which tests? tests/released/distinct.py $version lists them}"
+: "${1:?which tests? tests/released/distinct.py lists them}"
 tree=$PWD/build/released/$version/tree
 
 unpack() {
 	local file
 	rm -rf "$tree"
 	mkdir -p "$tree"
-	git archive "$version" | tar -x -C "$tree"
+	git archive "$(commit_of "$version")" | tar -x -C "$tree"
 	ln -s "$PWD/build" "$tree/build"
 	# These files come with raftctl, and the tests compare them with its help.
 	for file in raftctl.8 raftctl.bash-completion; do
@@ -28,7 +29,7 @@ unpack() {
 	# The daemons agree on the newest format, for which these tests wait.
 	find "$tree/tests/module" -name '*.sh' -exec sed -i 's/stores format 3/stores format 4/' {} +
 	# The tests of later versions need no corrections.
-	git merge-base --is-ancestor "$version" 556d589b || return 0
+	is_before 0.4 "$version" || return 0
 	find "$tree/tests" -name '*.sh' -exec sed -i -E --file=tests/released/{reworded,corrected}.sed {} +
 }
 
@@ -42,7 +43,7 @@ with_plan() {
 
 on_host() {
 	[ "$1" != lead ] || needs_cgroups lead || return 0
-	# 094d15e skips its tests of the metrics unless promtool is in the PATH.
+	# 0.1+20261229 skips its tests of the metrics unless promtool is in the PATH.
 	[ "$1" != watch ] || ! have prometheus || tools/lab/promtool.sh --version >/dev/null 2>&1
 	PATH=$PATH:$CACHE tap_include "$1" with_plan "$tree/tests/tools/$1.sh"
 }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Where released versions disagree, the newest one counts. These edits bring the tests of the older
-# ones to 6c57f27, for raftctl.sh. Add nothing for a later change.
+# ones to 0.1+20261230, for raftctl.sh. Add nothing for a later change.
 
 # Sentences for people.
 s/3, of which 2 are needed/3, quorum 2/

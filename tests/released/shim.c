@@ -78,50 +78,50 @@ static bool is_released(const struct raft *r)
 void sim_released(struct raft *r, bool released)
 {
 	((u8 *)r)[mark_at()] = released;
-	sim_released_is_24b59c5 = VERSION == VERSION_24B59C5;
-	sim_released_evicts_unapplied = VERSION >= VERSION_0AB13B68;
+	sim_released_is_oldest = VERSION == VERSION_0_1_20261127;
+	sim_released_evicts_unapplied = VERSION >= VERSION_0_6;
 }
 
-#if VERSION < VERSION_094D15E
-#define SINCE_094D15E(...)
+#if VERSION < VERSION_0_1_20261229
+#define SINCE_0_1_20261229(...)
 #else
-#define SINCE_094D15E(...)	__VA_ARGS__
+#define SINCE_0_1_20261229(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_6C57F27
-#define SINCE_6C57F27(...)
+#if VERSION < VERSION_0_1_20261230
+#define SINCE_0_1_20261230(...)
 /* These cores have no congestion window, and pin no snapshot. */
 #define released_window_to(r, id)	NULL
 #define released_snapshot_pin(r)	((struct raft_pin) { })
 #else
-#define SINCE_6C57F27(...)	__VA_ARGS__
+#define SINCE_0_1_20261230(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_18B4598D
-#define SINCE_18B4598D(...)
+#if VERSION < VERSION_0_2
+#define SINCE_0_2(...)
 #else
-#define SINCE_18B4598D(...)	__VA_ARGS__
+#define SINCE_0_2(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_556D589B
-#define SINCE_556D589B(...)
+#if VERSION < VERSION_0_3
+#define SINCE_0_3(...)
 #else
-#define SINCE_556D589B(...)	__VA_ARGS__
+#define SINCE_0_3(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_2B337FC3
-#define SINCE_2B337FC3(...)
+#if VERSION < VERSION_0_4
+#define SINCE_0_4(...)
 #else
-#define SINCE_2B337FC3(...)	__VA_ARGS__
+#define SINCE_0_4(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_98E9E5E0
-#define SINCE_98E9E5E0(...)
+#if VERSION < VERSION_0_5
+#define SINCE_0_5(...)
 #else
-#define SINCE_98E9E5E0(...)	__VA_ARGS__
+#define SINCE_0_5(...)	__VA_ARGS__
 #endif
 
-#if VERSION < VERSION_0AB13B68
+#if VERSION < VERSION_0_6
 /* These cores evict only applied entries. */
 #define released_applied_entry	released_entry_at
 
@@ -134,10 +134,10 @@ static u64 released_evictable(const struct raft *r)
 }
 #endif
 
-#if VERSION < VERSION_C4686585
-#define SINCE_C4686585(...)
+#if VERSION < VERSION_0_7
+#define SINCE_0_7(...)
 #else
-#define SINCE_C4686585(...)	__VA_ARGS__
+#define SINCE_0_7(...)	__VA_ARGS__
 #endif
 
 #define COPY(field)	.field = from->field
@@ -151,7 +151,7 @@ static struct released_config old_config(const struct raft_config *from)
 		COPY(max_inflight_bytes), COPY(max_batch),
 		COPY(max_batch_bytes), COPY(max_chunk), COPY(max_uncommitted),
 		COPY(priority), COPY(lease_drift), COPY(unproven),
-		SINCE_6C57F27(COPY(bootstrap_all))
+		SINCE_0_1_20261230(COPY(bootstrap_all))
 	};
 
 	memcpy(to.members, from->members, sizeof(to.members));
@@ -162,9 +162,9 @@ static struct released_hard_state old_hard_state(const struct raft_hard_state *f
 {
 	return (struct released_hard_state) {
 		COPY(term), COPY(vote), COPY(commit), COPY(reach),
-		COPY(reach_term), SINCE_094D15E(COPY(promise), COPY(incarnation))
-		SINCE_6C57F27(, COPY(history), COPY(conflict))
-		SINCE_C4686585(, COPY(rolled_back))
+		COPY(reach_term), SINCE_0_1_20261229(COPY(promise), COPY(incarnation))
+		SINCE_0_1_20261230(, COPY(history), COPY(conflict))
+		SINCE_0_7(, COPY(rolled_back))
 	};
 }
 
@@ -175,8 +175,8 @@ static struct raft_persist new_persist(const struct released_persist *from)
 		COPY(seq), COPY(what), COPY(hs.term), COPY(hs.vote),
 		COPY(hs.commit), COPY(hs.reach), COPY(hs.reach_term),
 		COPY(truncate_from), COPY(base), COPY(base_term), COPY(first),
-		COPY(last), SINCE_094D15E(COPY(hs.promise), COPY(hs.incarnation))
-		SINCE_6C57F27(, COPY(hs.history), COPY(hs.conflict))
+		COPY(last), SINCE_0_1_20261229(COPY(hs.promise), COPY(hs.incarnation))
+		SINCE_0_1_20261230(, COPY(hs.history), COPY(hs.conflict))
 	};
 }
 
@@ -211,11 +211,11 @@ static void new_update(struct raft_update *to, const struct released_update *fro
 	to->fetch.n = from->fetch.n;
 	to->fetch.bytes = from->fetch.bytes;
 	to->deadline = from->deadline;
-	SINCE_094D15E(to->incarnation = from->incarnation);
-	SINCE_094D15E(to->full_len = from->full_len);
-	SINCE_18B4598D(to->change_silent = from->change_silent);
-	SINCE_2B337FC3(to->fetch.stream = from->fetch.stream);
-	SINCE_2B337FC3(to->full_reserve = from->full_reserve);
+	SINCE_0_1_20261229(to->incarnation = from->incarnation);
+	SINCE_0_1_20261229(to->full_len = from->full_len);
+	SINCE_0_2(to->change_silent = from->change_silent);
+	SINCE_0_4(to->fetch.stream = from->fetch.stream);
+	SINCE_0_4(to->full_reserve = from->full_reserve);
 	/* Today's message may have more members at its end. */
 	memset(to->msgs, 0, from->n_msgs * sizeof(to->msgs[0]));
 	for (i = 0; i < from->n_msgs; i++)
@@ -265,10 +265,10 @@ static struct raft_peer_status new_peer_status(const struct released_peer_status
 	return (struct raft_peer_status) {
 		COPY(id), COPY(flags), COPY(state), COPY(match), COPY(next), COPY(inflight),
 		COPY(active), COPY(lost), COPY(last_heard), COPY(priority), COPY(election_timeout),
-		SINCE_094D15E(COPY(full))
-		SINCE_6C57F27(, COPY(alarm), COPY(poll), COPY(fitness))
-		SINCE_556D589B(, COPY(stalled))
-		SINCE_98E9E5E0(, COPY(link))
+		SINCE_0_1_20261229(COPY(full))
+		SINCE_0_1_20261230(, COPY(alarm), COPY(poll), COPY(fitness))
+		SINCE_0_3(, COPY(stalled))
+		SINCE_0_5(, COPY(link))
 	};
 }
 
@@ -288,9 +288,9 @@ static void old_status(const struct raft *r, struct raft_status *st)
 		COPY(config_index), COPY(joint), COPY(catching_up), COPY(round), COPY(given_up),
 		COPY(given_up_why), COPY(given_up_index), COPY(transferring), COPY(lease_until),
 		COPY(read_rounds), COPY(n_peers),
-		SINCE_6C57F27(COPY(alarm.kind), COPY(alarm.node), COPY(alarm.detail), COPY(history),
+		SINCE_0_1_20261230(COPY(alarm.kind), COPY(alarm.node), COPY(alarm.detail), COPY(history),
 			      COPY(commit_hint), COPY(no_vote_until), COPY(fitness))
-		SINCE_2B337FC3(, COPY(quorum_full))
+		SINCE_0_4(, COPY(quorum_full))
 	};
 	for (i = 0; i < old.n_peers; i++)
 		st->peers[i] = new_peer_status(&old.peers[i]);

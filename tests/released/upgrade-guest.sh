@@ -20,6 +20,8 @@ export TMP
 . "$TOP/tests/module/address.sh"
 # shellcheck source=tests/module/space.sh
 . "$TOP/tests/module/space.sh"
+# shellcheck source=tests/released/versions.sh
+. "$TOP/tests/released/versions.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
@@ -104,8 +106,8 @@ clients() {
 	local i program
 	for i in 1 2 3; do
 		program=("$RAFT_TOOLS/history")
-		# Before 6c57f27, the clients did not use libraftko, and had other commands and snapshots.
-		[[ $RELEASED != @(24b59c5|094d15e) ]] || program+=(-R)
+		# Before 0.1+20261230, the clients did not use libraftko, and had other commands and snapshots.
+		is_since 0.1+20261230 "$RELEASED" || program+=(-R)
 		[ $i != 1 ] || program=("$RELEASED_TOOLS/history")
 		nsenter -t "${home[$i]}" -n -m -r -w "${program[@]}" -g g -i $i -s "$SEED" -c 2 -t 50 list "$TMP/history.$i" 2>"$TMP/clients.$i" &
 		CLIENTS+=($!)
@@ -259,7 +261,7 @@ t_backup() {
 	ctl 1 backup g "$TMP/backup"
 	raft_down g 1
 	empty_folders 1
-	# The module of 24b59c5 has no keys.
+	# The oldest module has no keys.
 	ns 1 sh -c 'umask 077; echo none >/etc/raft/g.key'
 	ctl 1 restore g "$TMP/backup"
 	ctl 1 propose late-4
@@ -324,7 +326,7 @@ t_backup_file() {
 	ctl 2 backup g "$TMP/sessions"
 	ctl 3 down g
 	empty_folders 3
-	if [[ $RELEASED != @(6c57f27|18b4598d) ]]; then
+	if is_since 0.3 "$RELEASED"; then
 		ctl 3 restore g "$TMP/sessions" >/dev/null
 		return
 	fi
@@ -395,7 +397,7 @@ t_keyed() {
 t "a mixed group with a key, and an old program on today's module: linearizable" t_keyed
 tell
 
-# Version 24b59c5 drops the rest of a packet after an encrypted datagram. So group g must not share
+# The oldest release drops the rest of a packet after an encrypted datagram. So group g must not share
 # packets with the encrypted group k, which has the same port and heartbeat interval.
 t_beside_keys() {
 	local i before
@@ -423,10 +425,10 @@ t "an old node is named in a group with a key, and works on in a group without" 
 
 daemons=()
 case $RELEASED in
-094d15e) released_format=1 ;;
-6c57f27) released_format=2 ;;
-c4686585) released_format=4 ;;
-*) released_format=3 ;;
+0.1+20261229) released_format=1 ;;
+0.1+20261230) released_format=2 ;;
+0.[2-6]) released_format=3 ;;
+*) released_format=4 ;;
 esac
 
 daemon_up() {
@@ -676,7 +678,7 @@ t_etcd_backup() {
 	compact_log 1
 	writes 1 2
 	before=$(all_keys 1 | grep -o '"kvs".*')
-	[ "$RELEASED" != 094d15e ] || programs 1 today
+	[ "$RELEASED" != 0.1+20261229 ] || programs 1 today
 	ctl 1 backup g "$TMP/backup"
 	daemon_down 1
 	programs 1 today
@@ -823,7 +825,7 @@ t_keepers() {
 		kill -CONT "$keeper"
 		is "$(output answered_twice | head -n 3)" "" "two nodes answered after node $i was cut off"
 	done
-	[ "$RELEASED" = 094d15e ] || gated+=' node=3'
+	[ "$RELEASED" = 0.1+20261229 ] || gated+=' node=3'
 	is "$(raft_log g 2 | awk '/gate=/ { print $3 }' | sort -u | xargs)" "$gated" "claims that shorten the wait"
 }
 t "old and new keepers take an address over from each other, and never share it" t_keepers 4
@@ -863,11 +865,11 @@ t_library() {
 		        await asyncio.gather(node.propose(b"2"), node.propose(b"4"))
 		asyncio.run(main())
 	END
-	# The module of 6c57f27 cannot wait for the state machine, so its barrier passes without one.
+	# The module of 0.1+20261230 cannot wait for the state machine, so its barrier passes without one.
 	with_library today <<-END
 		with raftko.BlockingNode() as client:
 		    client.propose(b"8", result=False)
-		    if "$RELEASED" == "6c57f27": client.barrier()
+		    if "$RELEASED" == "0.1+20261230": client.barrier()
 	END
 	ctl 1 down g
 	module 1 today
@@ -926,7 +928,7 @@ t_cluster_gate() {
 	programs 3 today
 	ctl 1 transfer -g g 1
 	ctl 1 health g --cluster
-	if [[ $RELEASED == @(24b59c5|094d15e|6c57f27) ]]; then
+	if is_before 0.2 "$RELEASED"; then
 		refused 1 'needs the module of version 0.2' eval 'ctl 3 health g --cluster >&2'
 		refused 1 'SILENT: node 3' eval 'ctl 2 health g --cluster >&2'
 		ctl 1 transfer -g g 3

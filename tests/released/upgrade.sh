@@ -13,34 +13,12 @@ cd "$(dirname "$0")/../.."
 . tools/lab/lib.sh
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
-# shellcheck source=tests/released/versions.sh
-. tests/released/versions.sh
+# shellcheck source=tests/released/select.sh
+. tests/released/select.sh
 
-versions=("${RELEASED_VERSIONS[@]}")
+versions=("${RELEASES[@]}")
 [ "${1:-}" != --version ] || { versions=("$2"); shift 2; }
-# shellcheck disable=SC2046
-[ $# -gt 0 ] || set -- $(grep -oP '^t ".*" \Kt_\w+' tests/released/upgrade-guest.sh)
-
-# applies CASE VERSION: true if CASE is meant for that release. 24b59c5 has no keys, no raftctl lead
-# and no raft-etcd. 6c57f27 added create, backup files, the gate, and the protection of state
-# machines from retention. 18b4598d added renumber and raft-etcd's store format 3. c4686585
-# has today's store format.
-applies() {
-	case $1 in
-	t_beside_keys) [ "$2" = 24b59c5 ] ;;
-	t_token) [[ $2 == @(24b59c5|094d15e) ]] ;;
-	t_library | t_created | t_join_ends | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
-	t_etcd_retain) [ "$2" = 094d15e ] ;;
-	t_etcd_old_jump | t_etcd_new_jump | t_etcd_import) [[ $2 == @(094d15e|6c57f27) ]] ;;
-	t_etcd_add_old) [[ $2 != @(24b59c5|c4686585) ]] ;;
-	t_retains_more) [ "$2" = 556d589b ] ;;
-	t_reserve) [[ $2 != @(24b59c5|094d15e|6c57f27|18b4598d) ]] ;;
-	t_full_leader | t_gives_way | t_awaits_stop | t_earns_return)
-		[[ $2 != @(24b59c5|094d15e|6c57f27|18b4598d|556d589b) ]] ;;
-	t_renumber) [[ $2 == @(24b59c5|094d15e|6c57f27) ]] ;;
-	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
-	esac
-}
+[ $# -gt 0 ] || set -- "${UPGRADE_CASES[@]}"
 
 # boot VERSION CASE...
 boot() {

@@ -14,9 +14,9 @@ for name; do
 	options=(-o build/runbooks)
 	case $name in
 	t_upgrade | t_pair_upgrade)
-		tap_needs_version "${RELEASED_VERSIONS[0]}" || continue
-		programs=$(tests/released/cached.sh "${RELEASED_VERSIONS[0]}" programs)
-		twin=$(tests/released/cached.sh "${RELEASED_VERSIONS[0]}" twin um)
+		tap_needs_version "${RELEASES[0]}" || continue
+		programs=$(tests/released/cached.sh "${RELEASES[0]}" programs)
+		twin=$(tests/released/cached.sh "${RELEASES[0]}" twin um)
 		options+=(-e "RELEASED_TOOLS=$programs" -e "RELEASED_KO=$twin/raft_released.ko")
 		;;
 	t_playbook_*)

@@ -15,7 +15,7 @@ cd "$top" || exit 2
 . tests/released/versions.sh
 . tests/server/image.sh
 [[ $* == @(packages|image|install|upgrade|kernel|source) ]] || die "which part? see the top of this file"
-OLD=98e9e5e0 out=$top/build/server disk=$top/build/server/running.raw
+OLD=0.5 out=$top/build/server disk=$top/build/server/running.raw
 trap 'umount "$root" 2>/dev/null; rm -rf --one-file-system "$tmp"' EXIT
 
 # must NAME COMMAND...: a failure ends the part.
@@ -38,7 +38,7 @@ part_packages() {
 	use_ccache
 	rm -rf "${out:?}"/{old,new}
 	mkdir "$out"/{old,new} "$tmp/old"
-	git archive $OLD | tar -x -C "$tmp/old"
+	git archive "$(commit_of $OLD)" | tar -x -C "$tmp/old"
 	must "make deb, for 0.5" make -C "$tmp/old" deb
 	must "make deb" make deb
 	cp "$tmp"/old/build/deb/raft-{dkms,tools}_*.deb "$out/old"

@@ -91,7 +91,7 @@ part_packages() {
 part_develop() {
 	tar -c -C "$top" .git tests tools/{lab,sim,bench} | tar -x -C "$tree"
 	for target in help tools sim compile_commands.json demo; do makes $target; done
-	! tap_needs_version 094d15e || makes build/raft-sim-094d15e
+	! tap_needs_version 0.1+20261229 || makes build/raft-sim-0.1+20261229
 	SHELL_COMMAND='raftctl propose hello' makes shell
 	makes drill SEEDS=2
 	starts '^== smoke-deps +1 passed' check

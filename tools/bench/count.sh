@@ -63,15 +63,15 @@ toolchain+=", $(getconf GNU_LIBC_VERSION), QEMU $(qemu-system-x86_64 --version |
 # shows how much the toolchain alone has changed the counts.
 add_released() {
 	local dir
-	has_version "$1" || { say "$1 is not counted: $NO_HISTORY"; return; }
+	has_version "$1" || { say "$1 is not counted: this clone's history does not reach back to that release"; return; }
 	dir=$(tests/released/cached.sh "$1" module stock)
 	strip -g -o "$out/$1.ko" "$dir/raft.ko"
 }
 if [[ $* =~ guard|module ]]; then
 	if [ "$mode" = --record ]; then
-		add_released "${RELEASED_VERSIONS[0]}"
+		add_released "${RELEASES[0]}"
 	elif [ "$mode" != --profile ] && ! grep -qF "\"$toolchain\"" $record; then
-		add_released "$(grep -oP '"reference": "\K\w+' $record)"
+		add_released "$(grep -oP '"reference": "\K[^"]+' $record)"
 	fi
 fi
 

@@ -76,12 +76,12 @@ static bool named(const struct raft_change *c, u32 id)
 }
 
 /*
- * A leader of version 24b59c5 does not wait for the voters that a joint change
+ * A leader of the oldest release does not wait for the voters that a joint change
  * adds: releases.rst says to add them one at a time.
  */
 static bool unwise(const struct raft_change_item *it)
 {
-	return sim_released_is_24b59c5 && it->op != RAFT_OP_ADD_LEARNER &&
+	return sim_released_is_oldest && it->op != RAFT_OP_ADD_LEARNER &&
 	       it->op != RAFT_OP_DEMOTE && it->op != RAFT_OP_REMOVE;
 }
 

@@ -305,8 +305,8 @@ static bool encode_again(struct sim *s, const struct sim_msg *msg)
 	struct raft_entry e;
 	u32 i;
 
-	/* Version 24b59c5 would resend entries that a later leader has overwritten. */
-	if (n->released && sim_released_is_24b59c5 && n->st.term != msg->m.term)
+	/* The oldest release would resend entries that a later leader has overwritten. */
+	if (n->released && sim_released_is_oldest && n->st.term != msg->m.term)
 		return false;
 	for (i = 0; i < msg->m.n_entries && msg->m.type != RAFT_MSG_SNAPSHOT; i++) {
 		if (!raft_msg_entry(n->r, &msg->m, i, &e) ||

@@ -11,7 +11,7 @@
 
 #define MAX_UPTIME	20000000000ULL	/* maximum uptime when a node starts, ns */
 
-bool sim_released_is_24b59c5;
+bool sim_released_is_oldest;
 bool sim_released_evicts_unapplied;
 
 /**
@@ -683,8 +683,8 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 	/* A crash during a first election among mixed versions can leave a group stuck. */
 	if (s->fuzz && sim_released && s->cfg.unproven && !check_committed(s))
 		n->released = s->seed % 2;
-	/* With version 24b59c5, a joined node that has lost its log would vote (pitfall 27). */
-	if (s->fuzz && sim_released_is_24b59c5 && n->boot && !n->disk.n && (n->blank || !n->member))
+	/* With the oldest release, a joined node that has lost its log would vote (pitfall 27). */
+	if (s->fuzz && sim_released_is_oldest && n->boot && !n->disk.n && (n->blank || !n->member))
 		n->released = false;
 	/* The incarnation is the wall clock, or the last one plus 1 if that is larger. */
 	n->boot = ++s->boots;

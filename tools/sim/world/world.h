@@ -59,8 +59,8 @@ int sim_evict(struct sim *s, struct sim_node *n, u64 index);
 
 /* Defined in tests/released/shim.c; NULL except in raft-sim-VERSION. */
 void sim_released(struct raft *r, bool released) __attribute__((weak));
-/* If set, random runs avoid the known bugs of version 24b59c5. */
-extern bool sim_released_is_24b59c5;
+/* If set, random runs avoid the known bugs of the oldest release. */
+extern bool sim_released_is_oldest;
 extern bool sim_released_evicts_unapplied;
 
 /* Can @n evict entries while it lacks its snapshot? Versions before 0.6 cannot. */
