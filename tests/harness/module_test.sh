@@ -88,6 +88,21 @@ accepts "t: a test that works" t_of t_well
 rejects "t: a program of it crashed" 'a program crashed' t_of t_crash
 t_midway() { false; :; }
 rejects "t: a command in its middle fails" 'not ok' t_of t_midway
+says 'status 1 from: false'
+says "at tests/harness/module_test.sh:$((LINENO - 3)): t_midway"
+quiet_helper() { test -e /none; }
+t_nested() { quiet_helper 2>/dev/null; }
+rejects "t: a helper fails, and its stderr is discarded" "test.sh:$((LINENO - 2)): quiet_helper" t_of t_nested
+says "test.sh:$((LINENO - 2)): t_nested"
+t_asserts() { is 1 2 "the term"; }
+rejects "t: an assertion fails" "test.sh:$((LINENO - 1)): t_asserts" t_of t_asserts
+t_waits() { until_true test -e /none; }
+rejects "t: a wait times out" 'timed out after 1 s, waiting for: test -e /none' t_of t_waits
+says "test.sh:$((LINENO - 2)): t_waits"
+slow_helper() { sleep 120; }
+t_hangs() { slow_helper; }
+TEST_LIMIT=1 rejects "t: it hangs" "test.sh:$((LINENO - 1)): t_hangs" t_of t_hangs
+says 'interrupted: sleep 120'
 t_exits() { exit 0; }
 rejects "t: it exits with 0 in its middle" 'before its end' t_of t_exits
 t_of_in_condition() { t_of "$1" || return; }
@@ -165,13 +180,48 @@ accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|r
 accepts "plan.py: the quick tier has the case of each mutant" runs_all quick '\((module|tools) \Kt_\w+' -r tests/mutants --include='*.txt'
 accepts "mutants.py: each mutant of the programs fits their sources" tests/mutants/mutants.py check
 rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
-copy tests/module/plan.py
+copy tests/module/plan.py tests/released/versions.sh
 stand_in tests/module/cases/cluster/new.sh 't_forgotten() { :; }'
 rejects "plan.py: a case that no line declares" t_forgotten "$tmp/tree/tests/module/plan.py" full vm
 stand_in tests/module/cases/cluster/new.sh '# machine: qemu'
 rejects "plan.py: a file that names no machine" 'cluster/new.sh needs' "$tmp/tree/tests/module/plan.py" full vm
 mv "$tmp"/tree/tests/module/cases/{cluster/,}new.sh
 rejects "plan.py: a file outside the folders" 'folder of its subject' "$tmp/tree/tests/module/plan.py" full vm
+rm "$tmp/tree/tests/module/cases/new.sh"
+
+some=tests/module/cases/cluster/some.sh
+stand_in $some '# machine: um
+SIZE=1
+helper() { echo $SIZE; }
+t_helped() { helper; }
+t "one" t_helped
+t_plain() { old; }
+t "two" t_plain
+t_slow() { helper; }
+long "three" t_slow'
+in_tree() { (cd "$tmp/tree" && "$@"); }
+commit() { git add . && git -c user.name=x -c user.email=x commit -qm x; }
+in_tree git init -q
+in_tree commit
+release=$(in_tree git rev-parse HEAD)
+echo "commit_of() { echo $release; }" >>"$tmp/tree/tests/released/versions.sh"
+# selects CASES EDIT [COMMAND]: after this sed script and COMMAND, the quick tier has exactly CASES.
+selects() {
+	cd "$tmp/tree"
+	git checkout -q "$release" $some
+	sed -i "$2" $some
+	"${@:3}"
+	is "$(planned quick | xargs)" "$1" "the quick tier"
+}
+accepts "plan.py: a comment changes no case" selects '' '/^t_plain/i # new'
+accepts "plan.py: an edited case, without the rest of its file" selects t_plain s/old/new/
+accepts "plan.py: ... also once it is committed" selects t_plain s/old/new/ commit
+accepts "plan.py: a new case" selects t_new '$a t_new() { :; }\nt "four" t_new'
+accepts "plan.py: the callers of an edited helper, but no long case" selects t_helped s/echo/printf/
+accepts "plan.py: the users of an edited variable" selects t_helped s/=1/=2/
+accepts "plan.py: a case with another number of nodes" selects t_plain 's/"two" t_plain/& 5/'
+echo "commit_of() { echo 0000000; }" >>"$tmp/tree/tests/released/versions.sh"
+accepts "plan.py: a shallow clone compares with its last commit" selects t_plain s/old/newer/
 
 # --- Mutants of the module -------------------------------------------
 

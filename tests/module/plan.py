@@ -17,6 +17,7 @@ A line in each file of cases says where the full tier runs it:
     # machine: um      User-mode Linux, which is faster, and has fault hooks for the cases that ask
     # machine: vm      Debian's kernel, with two CPUs"""
 
+import functools
 import os
 import re
 import shutil
@@ -47,8 +48,9 @@ WHOLE_MACHINE = {
     "boots a systemd of its own": r"\bsystemd_boot\b",
     "needs the lab's disk": r"\bNVME\b",
 }
-SHARED = "lib shared alarms allocations service holders address machines etcd units".split()
 OPTIONAL_PROGRAMS = "raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs".split()
+DECLARATION = re.compile(r'(?m)^(?:\w+=.* )?(t|realtime|long) ".*" (t_\w+).*')
+FUNCTION = re.compile(r"(?ms)^(\w+)\(\) ([{(] [^\n]*[})]$|.*?^[})])")
 
 
 class Case(NamedTuple):
@@ -77,7 +79,7 @@ def all_cases() -> list[Case]:
         file, text = short_name(str(path)), path.read_text()
         if file.count("/") != 1:
             sys.exit(f"{file}.sh: move it to the folder of its subject, cases/FOLDER/{path.name}")
-        declared = re.findall(r'^(?:\w+=.* )?(t|realtime|long) ".*" (t_\w+)', text, re.M)
+        declared = DECLARATION.findall(text)
         if odd := set(re.findall(r"^(t_\w+)\(\)", text, re.M)) ^ {name for _, name in declared}:
             sys.exit(f'{path.name}: {min(odd)} needs a function and a line t "TITLE" {min(odd)}')
         machines = re.findall(r"^# machine: (.*)", text, re.M)
@@ -93,11 +95,63 @@ def mutant_finders() -> set[str]:
             for name in re.findall(r"^\S+ \((?:module|tools) (t_\w+)\)", path.read_text(), re.M)}
 
 
-def edited_files() -> set[str]:
-    """The files of cases with uncommitted changes; none outside a git clone."""
-    status = subprocess.run(["git", "status", "--porcelain", "-u", "tests/module/cases"], cwd=TOP,
-                            capture_output=True, text=True, check=False)
-    return set(re.findall(r"([^/]+/[^/]+)\.sh$", status.stdout, re.M))
+def without_comments(text: str) -> str:
+    return re.sub(r"(?m)^\s*#.*\n", "", text)
+
+
+def functions(text: str) -> dict[str, str]:
+    return dict(FUNCTION.findall(without_comments(text)))
+
+
+def git(*arguments: str) -> str:
+    """The output of a git command; empty if it fails."""
+    if not shutil.which("git"):
+        return ""
+    return subprocess.run(["git", *arguments], cwd=TOP, capture_output=True, text=True,
+                          check=False).stdout
+
+
+def newest_release() -> str:
+    """Its commit. A shallow clone gets its last commit instead, and a source archive nothing."""
+    script = '. tests/released/versions.sh; commit_of "${RELEASES[0]}"'
+    release = subprocess.check_output(["bash", "-c", script], cwd=TOP, text=True).strip()
+    return (git("rev-parse", "-q", "--verify", f"{release}^{{commit}}")
+            or git("rev-parse", "-q", "--verify", "HEAD")).strip()
+
+
+def sources(text: str) -> dict[str, str]:
+    """For each case of a file: its declaration, and the file's functions and variables it uses."""
+    definitions = functions(text)
+    outside = FUNCTION.sub("", without_comments(text))
+    for variable in re.finditer(r"(?m)^(\w+)=(\([^)]*\)|'[^']*'|.*).*", outside):
+        definitions.update(dict.fromkeys(re.findall(r"(\w+)=", variable[0]), variable[0]))
+    # The shared helpers read RAFT_ET and its like, so these count for each case of the file.
+    settings = {name for name in definitions if name.startswith("RAFT_")}
+    found = {}
+    for line in DECLARATION.finditer(text):
+        used, pending = set(), {line[2]} | settings
+        while pending:
+            used |= pending
+            words = re.findall(r"\w+", " ".join(definitions[name] for name in pending))
+            pending = set(words) & definitions.keys() - used
+        found[line[2]] = "\n".join([line[0], *(definitions[name] for name in sorted(used))])
+    return found
+
+
+@functools.cache
+def changed_cases() -> set[str]:
+    """The cases that were added or edited since the newest release, committed or not."""
+    if not (base := newest_release()):
+        return set()
+    folder = "tests/module/cases"
+    paths = (git("diff", "--name-only", "--no-renames", "--relative", base, "--", folder)
+             + git("ls-files", "--others", "--exclude-standard", folder)).split()
+    before, now = {}, {}
+    for path in paths:
+        before |= sources(git("show", f"{base}:./{path}"))
+        if path.endswith(".sh") and (TOP / path).exists():
+            now |= sources((TOP / path).read_text())
+    return {name for name in now if now[name] != before.get(name)}
 
 
 def full_machine(case: Case) -> str:
@@ -105,7 +159,7 @@ def full_machine(case: Case) -> str:
 
 
 def quick(cases: list[Case], machine: str) -> list[Case]:
-    finders, edited = mutant_finders(), edited_files()
+    finders, changed = mutant_finders(), changed_cases()
 
     def machine_of(case: Case) -> str | None:
         if case.name in finders | QUICK_UM:
@@ -114,7 +168,7 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
             return None
         if case.among(QUICK_VM):
             return "vm"
-        return full_machine(case) if case.file in edited else None
+        return full_machine(case) if case.name in changed else None
 
     return [case for case in cases if machine_of(case) == machine]
 
@@ -126,14 +180,14 @@ def named(cases: list[Case], machine: str, names: set[str]) -> list[Case]:
             and (c.declared != "long" or c.name in names or os.environ.get("TEST_LONG"))]
 
 
-def functions(*files: str) -> dict[str, str]:
-    text = "".join((TOP / f"tests/module/{file}.sh").read_text() for file in files)
-    text = re.sub(r"(?m)^\s*#.*", "", text)
-    return dict(re.findall(r"(?ms)^(\w+)\(\) ([{(] [^\n]*[})]$|.*?^[})])", text))
+def is_library(path: Path) -> bool:
+    return not path.read_text().startswith("#!")
 
 
 def reason_to_skip(case: Case) -> str:
-    bodies = functions(*SHARED, f"cases/{case.file}")
+    files = [path for path in sorted(TOP.glob("tests/module/*.sh")) if is_library(path)]
+    files.append(TOP / f"tests/module/cases/{case.file}.sh")
+    bodies = functions("".join(path.read_text() for path in files))
     # The pkill in unload finds only the case's own load. The others belong to run.sh.
     text, seen, pending = "", {"unload", "t", "long", "realtime", "cleanup"}, {case.name}
     while pending:
