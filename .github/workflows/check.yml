@@ -5,6 +5,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  # Each week, the job "module" runs the full tier.
+  schedule:
+    - cron: '17 2 * * 6'
 
 permissions:
   contents: read
@@ -50,9 +53,9 @@ jobs:
           done
 
   module:
-    name: make check and make check-ci
+    name: ${{ github.event_name == 'schedule' && 'make check-full' || 'make check and make check-ci' }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     container:
       image: debian:12
       # .ci/run allows no skip for a privilege, and two tests mount file systems. User-mode Linux
@@ -89,6 +92,9 @@ jobs:
           path: ${{ env.RAFT_CACHE }}
           key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash .ci/run
+        if: github.event_name != 'schedule'
+      - run: CHECK_STRICT=1 make check-full
+        if: github.event_name == 'schedule'
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
