@@ -62,6 +62,32 @@ printf 'read already\nthe rest\n' >"$tmp/two"
 { read -r _; run ctl snapshot demo --file - --index 90; } <"$tmp/two"
 is "$(cat "$STANDIN/snapshot")" "the rest" "snapshot --file - begins where stdin is"
 
+# Lines of stdin, around the limit and around the sizes at which the buffer grows.
+line_of() { head -c "$1" /dev/zero | tr '\0' x; }
+lengths() { awk '{ printf "%d ", length($0) - length("propose []") }' "$STANDIN/calls"; }
+in_64_mib() { (ulimit -v 65536; ctl "$@"); }
+fresh
+run ctl propose - < <(for n in 1 127 128 129 383 384 385 1048576; do line_of $n; echo; done; line_of 128)
+is "$rc $(lengths)" "0 1 127 128 129 383 384 385 1048576 128 " "each line is proposed whole"
+fresh
+run ctl propose - < <(printf 'w\0x\ny\0\0z')
+is "$rc $(tr '\0' 0 <"$STANDIN/log" | grep -aoE 'w0x|y00z' | xargs)" "0 w0x y00z" "a line may have null bytes"
+for jobs in 1 2; do
+	fresh
+	run in_64_mib propose - -J $jobs </dev/zero
+	is "$rc $(calls)" "1 " "an endless line is refused, with $jobs jobs"
+	has 'line 1: .*longer than 1048576' "$tmp/err" "... as too long"
+done
+for long in 1048577 2097153 2097154 100M; do
+	fresh
+	run in_64_mib propose - -k -b 4 < <(echo a; line_of $long; printf '\nb\n\n')
+	is "$rc $(calls)" "1 propose [a] propose [b]" "--keep-going skips a line of $long bytes"
+	has 'line 4: ' "$tmp/err" "... and counts it once"
+done
+fresh
+run ctl propose - -k --keep-newline < <(line_of 1048576; printf '\nb')
+is "$rc $(calls)" "1 propose [b]" "a newline that is kept counts for the limit"
+
 # With stdin, stdout or stderr closed, output must not end up in the device or the log.
 fresh
 printf 'a\nb\n' | ctl propose - >&-

@@ -12,9 +12,12 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define JOBS_MAX	1024
+/* Enough for the longest command and its newline, and to see that a line is too long. */
+#define LINE_KEPT	(RAFT_COMMAND_MAX + 1)
 
 struct propose_args {
 	const char *group;
@@ -41,6 +44,7 @@ struct feeder {
 	const struct propose_args *args;
 	pthread_mutex_t input;
 	uint64_t line;		/* number of the last line read; protected by @input */
+	bool in_long_line;	/* the end of that line is still unread; protected by @input */
 	pthread_mutex_t lock;
 	uint64_t done;
 	uint64_t failed;
@@ -202,29 +206,60 @@ static bool ended(struct feeder *f, int code, bool stop)
 	return ret;
 }
 
-/* Read the next line of stdin. Returns its length, or -1 if the job should stop. */
+/* Like getline() on stdin, but stops after LINE_KEPT bytes. At the end, errno is 0. */
+static ssize_t line_read(char **line, size_t *size)
+{
+	size_t len = 0, room;
+	char *larger;
+
+	do {
+		room = MIN(len + 128, LINE_KEPT - len) + 1;
+		if (*size < len + room) {
+			larger = realloc(*line, len + room);
+			if (!larger)
+				return -1;
+			*line = larger;
+			*size = len + room;
+		}
+		/* A line may contain null bytes, so only the last one marks the end. */
+		memset(*line + len, ' ', room);
+		if (!fgets(*line + len, room, stdin))
+			break;
+		len = (char *)memrchr(*line + len, '\0', room) - *line;
+	} while ((*line)[len - 1] != '\n' && len < LINE_KEPT);
+	/* After an error, the line may be incomplete. It must not be proposed. */
+	if (ferror(stdin))
+		return -1;
+	errno = 0;
+	return len ? (ssize_t)len : -1;
+}
+
+/*
+ * Read the next line of stdin. Returns its length, or -1 if the job should stop. Of a line that is
+ * too long, return the beginning at once, and leave it to the next call to skip the rest.
+ */
 static ssize_t line_take(struct feeder *f, char **line, size_t *size,
 			 uint64_t *number)
 {
+	bool skipping = true;
 	int code = CTL_OK;
 	ssize_t len = -1;
 
 	pthread_mutex_lock(&f->input);
-	if (!ended(f, CTL_OK, false)) {
-		errno = 0;
-		len = getline(line, size, stdin);
-		/* After an error, getline() may return a partial line. Do not propose it. */
-		if (ferror(stdin) || (len < 0 && errno)) {
+	while (skipping && !ended(f, CTL_OK, false)) {
+		len = line_read(line, size);
+		if (len < 0 && errno) {
 			ctl_warn("stdin: %s", strerror(errno));
 			code = CTL_FAILED;
-			len = -1;
 		}
-		/* Another job may have asked to stop while this one was reading. */
-		if (ended(f, code, len < 0))
-			len = -1;
-		else
-			*number = ++f->line;
+		skipping = f->in_long_line && len >= 0;
+		f->in_long_line = len == LINE_KEPT && (*line)[len - 1] != '\n';
 	}
+	/* Another job may have asked to stop while this one was reading. */
+	if (ended(f, code, len < 0))
+		len = -1;
+	else
+		*number = ++f->line;
 	pthread_mutex_unlock(&f->input);
 	if (len > 0 && !f->args->keep_newline && (*line)[len - 1] == '\n')
 		len--;
@@ -270,7 +305,7 @@ static void line_done(struct feeder *f, uint64_t number, int ret,
 
 /**
  * struct job - lines that are proposed together
- * @text: getline() buffer of each line
+ * @text: line_read() buffer of each line
  * @size: capacity of each buffer
  * @number: line numbers
  * @commands: the batch for the kernel
@@ -298,8 +333,7 @@ static unsigned int lines_take(struct feeder *f, struct job *j)
 			break;
 		j->commands[n] = (struct raft_ioc_command) {
 			.data = (uintptr_t)j->text[n],
-			/* Clamp the length. The kernel still rejects it as too long. */
-			.len = len < UINT32_MAX ? len : UINT32_MAX,
+			.len = len,
 		};
 		j->odd = !len || len > RAFT_COMMAND_MAX;
 		bytes += len;
