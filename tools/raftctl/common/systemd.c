@@ -249,23 +249,51 @@ static bool is_bound_to_inactive(const char *name)
 	return false;
 }
 
+/* Warns if systemd has no usable file for @unit, unless the operator has masked the unit. */
+static bool is_loaded(const char *name, const char *unit)
+{
+	const char *args[6] = { "show", "--value", "--property=LoadState", "--", unit, NULL };
+	char state[CTL_SYSTEMCTL_TEXT];
+
+	*strchrnul(ctl_systemctl_output(args, state), '\n') = '\0';
+	if (!*state || !strcmp(state, "loaded"))
+		return true;
+	if (strcmp(state, "masked"))
+		ctl_warn("%s: the group wants %s, but its state is %s: repair that unit, or remove it from systemctl cat raft@%s",
+			 name, unit, state, name);
+	return false;
+}
+
 /*
  * Queue start jobs for the units that start with the group, such as raft-lead@NAME.  Skip mount
  * units, because a new mount might cover the log file that the node already has open.
+ *
+ * One call for all units preserves their order.  But newer versions of systemd then start none if
+ * they refuse one, so after a failure each unit gets a call of its own.
  */
 static void dependencies_start(const char *name)
 {
 	const char *args[CTL_SYSTEMCTL_ARGS] = { "start", "--no-block", "--" }, *unit;
-	char text[CTL_SYSTEMCTL_TEXT], output[CTL_SYSTEMCTL_TEXT];
-	char *rest = ctl_unit_dependencies(name, text);
-	int n = 3;
+	char text[CTL_SYSTEMCTL_TEXT], *rest = ctl_unit_dependencies(name, text);
+	int n = 3, null;
 
 	while ((unit = strsep(&rest, " ")) && n < CTL_SYSTEMCTL_ARGS - 1)
 		if (strchr(unit, '.') && strcmp(strrchr(unit, '.'), ".mount") &&
-		    strcmp(unit, "sysinit.target"))	/* It pulls in all mounts of /etc/fstab. */
+		    strcmp(unit, "sysinit.target") &&	/* It pulls in all mounts of /etc/fstab. */
+		    is_loaded(name, unit))
 			args[n++] = unit;
-	if (n > 3)
-		ctl_systemctl_output(args, output);
+	null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	if (n > 3 && !systemctl(args, QUERY_S, null)) {
+		for (int i = 3; i < n; i++) {
+			const char *one[5] = { "start", "--no-block", "--", args[i], NULL };
+
+			if (!systemctl(one, QUERY_S, null))
+				ctl_warn("%s: the node runs, but systemctl start %s failed: run it again after fixing the cause",
+					 name, args[i]);
+		}
+	}
+	if (null >= 0)
+		close(null);
 }
 
 /* Is this process one of the commands of @unit? */

@@ -157,7 +157,7 @@ t_unit_network_hook() {
 	unit_gets 1 active networking
 	unit_file 1 networking.service '[Unit]' Before=network-online.target "${ONESHOT[@]}" 'ExecStart=sleep infinity'
 	unit_file 1 'my\x2dapp.service' '[Unit]' {After,Requires}=raft@demo.service "${ONESHOT[@]}" ExecStart=true
-	unit_file 1 raft@demo.service.d/own.conf '[Unit]' 'Wants=missing.service my\x2dapp.service'
+	unit_file 1 raft@demo.service.d/own.conf '[Unit]' 'Wants=my\x2dapp.service'
 	at 1 'systemctl stop raft@demo network-online.target networking'
 	is "$(output at 1 'raftctl up demo' 2>&1)" "" "the output of up"
 	unit_is 1 active raft@demo
