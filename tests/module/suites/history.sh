@@ -26,6 +26,8 @@ export TMP
 TEST_LIMIT=$((HISTORY_SECONDS + 900))
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
+# shellcheck source=tests/module/nemesis.sh
+. "$TOP/tests/module/nemesis.sh"
 # shellcheck source=tests/module/service.sh
 . "$TOP/tests/module/service.sh"
 # shellcheck source=tests/module/address.sh
@@ -92,22 +94,6 @@ more_ops() {
 # --- Nodes that come and go ------------------------------------------------
 
 addr() { echo "$1=10.77.0.$1:7000"; }
-
-# peek NODE: load the node's debugfs state into P, and set $peeked to its directory. Uses only
-# builtins, because starting a process is slow in QEMU.
-declare -A P=()
-peek() {
-	local text k v
-	for peeked in /sys/kernel/debug/raft/*-g; do
-		# Read the file in one go, because each read from the start regenerates it.
-		text=''
-		{ IFS='' read -r -d '' text <"$peeked/progress"; } 2>/dev/null || :
-		P=()
-		while read -r k v; do [ -z "$k" ] || P[$k]=$v; done <<<"$text"
-		[ "${P[node]:-}:${P[stopping]:-}" != "$1:0" ] || return 0
-	done
-	return 1
-}
 
 # leading: set $leader to the leader with the highest term, or to 0 if there is none.
 leading() {
@@ -205,15 +191,6 @@ netns_end() {
 	lab_node_up "$1" -n "n$1"
 	up "$1"
 }
-
-cut_begin() { ip -n labbr link set "v$1" down; }
-cut_end() { ip -n labbr link set "v$1" up; }
-
-# One-way partitions: a mute node cannot send, and a deaf node cannot receive.
-mute_begin() { ns "$1" tc qdisc replace dev eth0 root netem loss 100%; }
-mute_end() { ns "$1" tc qdisc del dev eth0 root; }
-deaf_begin() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem loss 100%; }
-deaf_end() { nsenter --net=/run/netns/labbr tc qdisc del dev "v$1" root; }
 
 slow_begin() { ns "$1" tc qdisc replace dev eth0 root netem delay 60ms 50ms loss 15% duplicate 10% reorder 20%; }
 slow_end() { mute_end "$1"; }
