@@ -83,6 +83,9 @@ struct lead_hooks {
 };
 
 #define LEAD_PART_COMMAND	0x1
+#define LEAD_PART_CHECK		0x2
+#define LEAD_PART_POST_UP	0x4
+#define LEAD_PART_PRE_DOWN	0x8
 #define LEAD_PART_FENCE		0x10
 
 /**
@@ -491,6 +494,7 @@ void lead_record_delete_unused(const char *name);
 
 /* traits.c */
 struct lead_traits lead_traits_of(const struct lead *l);
+bool lead_traits_are_comparable(const struct lead *l);
 bool lead_traits_compare(struct lead *l);
 
 /* check.c */

@@ -17,7 +17,9 @@ extern const struct ctl_command ctl_lead_command;
  * @exists: a service is saved on this node, or a keeper has run here since the boot
  * @owns_log: the log has only the keepers' commands, so the kernel will compact it
  * @is_foreign_log: the log has other commands, and shows that no keeper runs on the leader
- * @has_command: the service is a program
+ * @needs_trial: the service has a program or --post-up, neither of which a standby runs
+ * @lacks_check: the service has a program, but no --check
+ * @has_other_addresses: this standby's addresses differ from the leader's
  * @lacks_claim: this standby cannot judge the service, only because its log has dropped the claim
  * @running: "raftctl lead --status" would succeed
  * @fit: this node is fit to run the service
@@ -28,7 +30,9 @@ struct ctl_service {
 	bool exists;
 	bool owns_log;
 	bool is_foreign_log;
-	bool has_command;
+	bool needs_trial;
+	bool lacks_check;
+	bool has_other_addresses;
 	bool lacks_claim;
 	uint32_t running;
 	uint32_t fit;

@@ -237,19 +237,23 @@ static void print_text(const struct lead *l, struct verdict v)
 		fputs("  the other voters do not answer, or have CheckQuorum off\n", stderr);
 }
 
+static bool reports_fitness(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
+
+	return self && self->flags & CTL_REPORTS_FITNESS;
+}
+
 /* Returns CTL_OK only if the service is up on a fit node. */
 int lead_status(struct lead *l, const char *group, bool json)
 {
 	int code = lead_log_open(l, group) ?: ctl_snapshot(l->log.fd, group, &l->node.snap);
-	const struct raft_ioc_peer *self;
 	struct verdict v;
 
 	if (code)
 		return code;
 	v = judge_service(l);
-	self = ctl_peer(&l->node.snap, l->node.snap.st.node_id);
-	if (self && self->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT) &&
-	    lead_record_read(&l->node.snap.st, &l->record))
+	if (reports_fitness(&l->node.snap) && lead_record_read(&l->node.snap.st, &l->record))
 		lead_traits_compare(l);
 	lead_conflict_note(l, lead_log_current(l));
 	if (json)
@@ -262,6 +266,7 @@ int lead_status(struct lead *l, const char *group, bool json)
 static void service_read(const struct ctl_snapshot *snap, struct ctl_service *service)
 {
 	struct lead l = { .node.snap = *snap, .log.fd = -1 };
+	const struct lead_traits *own = &l.record.traits;
 	const struct lead_log *log = &l.log;
 
 	if (!lead_log_open(&l, snap->st.name)) {
@@ -275,7 +280,10 @@ static void service_read(const struct ctl_snapshot *snap, struct ctl_service *se
 			    l.features & RAFT_FEATURE_FIT_RANK;
 	service->is_foreign_log = log->foreign && !log->claim && !log->present &&
 				  !lead_log_term_compacted(&l);
-	service->has_command = l.record.traits.parts & LEAD_PART_COMMAND;
+	service->needs_trial = own->parts & (LEAD_PART_COMMAND | LEAD_PART_POST_UP);
+	service->lacks_check = own->parts & LEAD_PART_COMMAND && !(own->parts & LEAD_PART_CHECK);
+	service->has_other_addresses = reports_fitness(snap) && lead_traits_are_comparable(&l) &&
+				       own->addresses != log->traits.addresses;
 	free(log->buf);
 	close(log->fd);
 }

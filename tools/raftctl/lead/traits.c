@@ -19,8 +19,10 @@ struct lead_traits lead_traits_of(const struct lead *l)
 {
 	struct lead_traits traits = {
 		.stop_ms = l->node.stop_ms,
-		.parts = (l->command ? LEAD_PART_COMMAND : 0) | !!l->check.command << 1 |
-			 !!l->hooks.up << 2 | !!l->hooks.down << 3 |
+		.parts = (l->command ? LEAD_PART_COMMAND : 0) |
+			 (l->check.command ? LEAD_PART_CHECK : 0) |
+			 (l->hooks.up ? LEAD_PART_POST_UP : 0) |
+			 (l->hooks.down ? LEAD_PART_PRE_DOWN : 0) |
 			 (l->fence ? LEAD_PART_FENCE : 0),
 	};
 	char addr[INET6_ADDRSTRLEN], text[sizeof(addr) + 8];
@@ -52,6 +54,15 @@ static bool describe(const struct lead_traits *own, const struct lead_traits *ot
 	return false;
 }
 
+/* Does another node lead, and are both its settings and this node's known? */
+bool lead_traits_are_comparable(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+
+	return st->leader && st->leader != st->node_id && l->log.present &&
+	       l->log.present_term == st->term && l->log.traits.stop_ms && l->record.traits.stop_ms;
+}
+
 /*
  * Compare this node's service settings with the leader's, and describe any difference in
  * @l->differs.  Warn once per difference.  Returns true if @l->differs has changed.
@@ -61,8 +72,7 @@ bool lead_traits_compare(struct lead *l)
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	char how[80], text[LEAD_TEXT_MAX] = "";
 
-	if (st->leader && st->leader != st->node_id && l->log.present &&
-	    l->log.present_term == st->term && l->log.traits.stop_ms && l->record.traits.stop_ms &&
+	if (lead_traits_are_comparable(l) &&
 	    describe(&l->record.traits, &l->log.traits, how, sizeof(how)))
 		snprintf(text, sizeof(text), "the settings differ from node %u's: %s", st->leader,
 			 how);

@@ -8,6 +8,7 @@
 #include "status.h"
 
 #include <pthread.h>
+#include <unistd.h>
 
 #define PROGRESS_MS	20
 
@@ -29,7 +30,7 @@ static uint32_t fitness_of(const struct ctl_snapshot *snap, uint32_t id)
 }
 
 /* The kernel marks a node on which a state machine has run, or whose snapshot has data. */
-static bool expects_state_machine(const struct raft_ioc_status *st)
+bool ctl_expects_state_machine(const struct raft_ioc_status *st)
 {
 	return st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE || ctl_etcd_is_enabled(st->name);
 }
@@ -57,7 +58,7 @@ static void judge_no_report(const struct ctl_snapshot *snap, const struct ctl_se
 {
 	if (service->exists)
 		trouble(&s->cause, "NO PROGRAM", "it has a service, but raftctl lead does not run");
-	else if (expects_state_machine(&snap->st) || others_have_state_machine(snap, service))
+	else if (ctl_expects_state_machine(&snap->st) || others_have_state_machine(snap, service))
 		trouble(&s->cause, "NO PROGRAM",
 			"the group has a state machine, such as raft-etcd, which does not run here, is still loading, or reports no fitness");
 	else
@@ -80,9 +81,20 @@ static void judge_programs(const struct ctl_snapshot *snap, const struct ctl_ser
 			name);
 	else if (fitness == RAFT_PEER_UNFIT)
 		trouble(h, "UNFIT", "its state machine hangs, or cannot load or save a snapshot");
-	else if (expects_state_machine(&snap->st) && !has_applied(snap, s))
+	else if (ctl_expects_state_machine(&snap->st) && !has_applied(snap, s))
 		trouble(h, "BEHIND", "its state machine has not applied index %ju: does it run?",
 			(uintmax_t)s->index);
+}
+
+/* Another voter is fit.  Note what that does not prove about this node's service. */
+static void doubt_standby(const struct ctl_snapshot *snap, const struct ctl_service *service,
+			  struct ctl_serving *s)
+{
+	bool leads = snap->st.role == RAFT_ROLE_LEADER;
+
+	s->is_untried = leads && service->needs_trial;
+	s->shares_group = leads && service->exists && ctl_expects_state_machine(&snap->st);
+	s->is_unchecked = !leads && service->lacks_check;
 }
 
 static void judge_others(const struct ctl_snapshot *snap, const struct ctl_service *service,
@@ -96,8 +108,8 @@ static void judge_others(const struct ctl_snapshot *snap, const struct ctl_servi
 		trouble(&s->cause, "NEEDED",
 			"with fewer than three voters, there is no quorum without it");
 	else if (ctl_has_standby(snap, snap->st.node_id))
-		s->is_untried = service->has_command && snap->st.role == RAFT_ROLE_LEADER;
-	else if (service->exists || expects_state_machine(&snap->st) ||
+		doubt_standby(snap, service, s);
+	else if (service->exists || ctl_expects_state_machine(&snap->st) ||
 		 ctl_any_reports_fitness(snap))
 		trouble(&s->cause, "NO STANDBY",
 			"no other voter is fit to serve: run raftctl health --programs on the others");
@@ -107,6 +119,8 @@ static void judge_others(const struct ctl_snapshot *snap, const struct ctl_servi
 static void judge_service(const struct ctl_snapshot *snap, const struct ctl_service *service,
 			  struct ctl_serving *s)
 {
+	s->has_conflict = service->conflict;
+	s->has_other_addresses = service->has_other_addresses;
 	s->trusts_leader = service->lacks_claim &&
 			   fitness_of(snap, snap->st.leader) == RAFT_PEER_FIT;
 	if (!service->running && !s->trusts_leader)
@@ -136,12 +150,24 @@ bool ctl_serving_judge(const struct ctl_snapshot *snap, struct ctl_serving *s)
 void ctl_serving_warn(const char *name, const struct ctl_serving *s)
 {
 	if (s->lacks_program)
-		ctl_warn("%s: warning: other members run a program, but this machine has none",
+		ctl_warn("%s: warning: other members run a program, but this machine has none%s",
+			 name, geteuid() ? ", or a disabled one that only root can see" : "");
+	if (s->has_conflict)
+		ctl_warn("%s: warning: another machine answers for an address of the service: see raftctl lead %s --status",
+			 name, name);
+	if (s->has_other_addresses)
+		ctl_warn("%s: warning: the service has other addresses here than on the leader: compare the --address options",
+			 name);
+	if (s->shares_group)
+		ctl_warn("%s: warning: a state machine shares the group, and can pass for a standby: run raftctl health %s --programs on the service's standby",
+			 name, name);
+	if (s->is_unchecked)
+		ctl_warn("%s: warning: without --check, the program counts as working even if it keeps crashing: try the service itself",
 			 name);
 	if (s->trusts_leader)
 		ctl_warn("%s: warning: the log was compacted, so only the leader's fitness was checked, which in a shared group does not prove that raftctl lead runs there: see raftctl lead %s --status on the leader",
 			 name, name);
 	if (s->is_untried)
-		ctl_warn("%s: warning: a standby does not try the service's program, so only a move proves it: stop raft-lead@%s, repeat this check, and start the unit again if the check fails",
+		ctl_warn("%s: warning: a standby does not try the service's program or hook, so only a move proves it: stop raft-lead@%s, repeat this check, and start the unit again if the check fails",
 			 name, name);
 }

@@ -41,7 +41,11 @@ int ctl_others(const struct ctl_snapshot *snap, bool json);
  * @is_final: waiting will not remove @cause
  * @lacks_program: only other members have a program
  * @trusts_leader: the leader's fitness stands in for a claim that the log has dropped
- * @is_untried: the service's program would move to a standby, which cannot check it in advance
+ * @has_conflict: another machine answers for an address of the service
+ * @has_other_addresses: the service would get other addresses if it moved here
+ * @shares_group: the fit voter may have only a state machine, and no standby of the service
+ * @is_unchecked: the program on the leader counts as working merely because it has started
+ * @is_untried: a program or hook would move to a standby, which cannot check it in advance
  */
 struct ctl_serving {
 	unsigned int wanted;
@@ -51,9 +55,14 @@ struct ctl_serving {
 	bool is_final;
 	bool lacks_program;
 	bool trusts_leader;
+	bool has_conflict;
+	bool has_other_addresses;
+	bool shares_group;
+	bool is_unchecked;
 	bool is_untried;
 };
 
+bool ctl_expects_state_machine(const struct raft_ioc_status *st);
 bool ctl_serving_judge(const struct ctl_snapshot *snap, struct ctl_serving *s);
 void ctl_serving_warn(const char *name, const struct ctl_serving *s);
 

@@ -18,7 +18,7 @@ only_warns() { refused 0 'this machine has none' passes "$1" --programs; }
 # two_servers OPTION...: node 1 has the service, node 2 is its standby, and node 3 has no keeper.
 two_servers() {
 	rm -rf /run/raft
-	client_net_up
+	ip -n labbr link show br1 &>/dev/null || client_net_up
 	ctl "$leader" transfer g 1
 	hold 1 "$@"
 	reports 1 running
@@ -85,6 +85,84 @@ t_checks_program() {
 	unhealthy 1 1 'NO SERVICE' --may-stop
 }
 t "a program's broken standby passes with a warning, and the advised move exposes it" t_checks_program 4
+
+t_checks_crash_loop() {
+	cluster g 3
+	two_servers -- sleep infinity
+	quietly passes 2 --programs
+	refused 0 'without --check' may_stop 2
+	kill "${keeper[@]}"
+	wait "${keeper[@]}" || :
+	two_servers --check true -- sleep infinity
+	quietly may_stop 2
+}
+t "--may-stop on a standby warns that a program without --check proves nothing" t_checks_crash_loop 4
+
+t_checks_hook() {
+	cluster g 3
+	two_servers --pre-down true
+	quietly may_stop 1
+	kill "${keeper[@]}"
+	wait "${keeper[@]}" || :
+	two_servers --post-up 'test $NODE = 1'
+	refused 0 'program or hook, so only a move proves it' may_stop 1
+	kill "${keeper[1]}"
+	until_true state_is 1 degraded
+	unhealthy 1 1 'NO SERVICE|NO STANDBY' --may-stop
+}
+t "a standby's broken --post-up passes with a warning, and the advised move exposes it" t_checks_hook 4
+
+t_checks_addresses() {
+	local check
+	cluster g 3
+	two_servers
+	kill "${keeper[2]}"
+	wait "${keeper[2]}" || :
+	hold 2 --address 10.77.0.101/24%eth0
+	for check in --programs --may-stop; do refused 0 'other addresses here' passes 2 $check --timeout 30s; done
+	quietly ctl 2 metrics
+	quietly ctl 2 status g
+	kill "${keeper[2]}"
+	wait "${keeper[2]}" || :
+	sleep 1
+	quietly may_stop 2
+	hold 2
+	quietly passes 2 --programs --timeout 30s
+
+	ip -n n4 address add 10.88.0.100/24 dev eth1
+	RAFT_PATIENCE=200 keeper_says 1 'address conflict'
+	for check in --programs --may-stop; do refused 0 'another machine answers' passes 1 $check; done
+}
+t "both checks warn of a standby with other addresses, and of an address conflict" t_checks_addresses 4
+
+t_checks_shared_group() {
+	local i
+	cluster g 3
+	for i in 1 2 3; do ns $i "$RAFT_TOOLS/example-total" g & done
+	two_servers
+	kill "${keeper[2]}"
+	refused 0 'can pass for a standby' may_stop 1
+	quietly passes 1 --programs
+	quietly may_stop 3
+}
+t "the holder's --may-stop warns that a state machine can pass for a standby" t_checks_shared_group 4
+
+t_checks_other_user() {
+	local check='health g --programs >/dev/null'
+	rm -rf /run/raft
+	three
+	machine_exec 1 'exec raftctl lead g --address 10.77.0.100/24%eth0' &
+	on 2 lead g --enable --address 10.77.0.100/24%eth0
+	passes 1 --programs --timeout 1m
+	chmod 700 "$TMP/node2/etc"
+	chmod 644 /dev/raft
+	install "$RAFT_TOOLS/raftctl" "$TMP"
+	refused 1 'NO PROGRAM' on 2 health g --programs '>&2'
+	refused 0 'has none$' on 3 "$check"
+	refused 0 'a disabled one that only root can see' \
+		on_machine 2 "setpriv --reuid 65534 --regid 65534 --clear-groups $TMP/raftctl $check"
+}
+t "--programs tells a user who is not root that it cannot see a disabled service" t_checks_other_user
 
 t_checks_compacted() {
 	cluster g 3 -s 1M
