@@ -11,8 +11,18 @@ status_says() { until_true status_has "$@" || fail "status lacks /$2/: $(cat "$T
 top_has() { ctl "$1" top g --interval 600ms >"$TMP/page" && grep -qE "^ +$2  .* $3( |\$)" "$TMP/page"; }
 top_says() { until_true top_has "$@" || fail "top lacks '$3' for node $2: $(cat "$TMP/page")"; }
 
+# A case may redefine metrics_of, or name its own copy of the rules in ALERT_RULES.
+ALERT_RULES=$TOP/tools/dist/monitoring/alerts.yml
+metrics_of() { ctl "$1" metrics; }
+
+# With minutes=N before one of the following commands, Prometheus sees its scrape for so long.
+sample() {
+	printf '# time %(%s)T\n# minutes %s\n' -1 "${minutes:-}"
+	metrics_of "$1"
+}
+
 # scrape I...: records the metrics of these nodes before a fault.
-scrape() { local i; for i; do ctl "$i" metrics >"$TMP/metrics.$i"; done; }
+scrape() { local i; for i; do sample "$i" >"$TMP/metrics.$i"; done; }
 
 # alert_fires I ALERT [LABEL=VALUE...]: ALERT must be quiet for the last scrape of node I, and fire
 # for its current metrics. alerts.py checks this after the guest exits, as a separate TAP result.
@@ -21,12 +31,14 @@ alert_fires() {
 	dir=$(mktemp -d "$LAB_OUT/alert.XXXXXX")
 	echo "${*:2}" >"$dir/alert"
 	cp "$TMP/metrics.$1" "$dir/before"
-	ctl "$1" metrics >"$dir/after"
+	cp "$ALERT_RULES" "$dir/alerts.yml"
+	{ caller 0; caller 1; } >"$dir/origin"
+	sample "$1" >"$dir/after"
 	ln -sfn "$dir" "$TMP/fired.$1.$2"
 }
 
 # alert_ends I ALERT: the alert that alert_fires saw last must end if node I's current metrics last.
-alert_ends() { ctl "$1" metrics >"$TMP/fired.$1.$2/repaired"; }
+alert_ends() { sample "$1" >"$TMP/fired.$1.$2/repaired"; }
 alert_quiet() { alert_fires "$1" "!$2" "${@:3}"; }
 
 # diagnosed I NODE 'WORD' 'REGEX': waits until raftctl top on node I shows WORD for NODE. The

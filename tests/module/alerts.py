@@ -3,71 +3,94 @@
 """alerts.py DIR - evaluates alerts.yml on the metrics that alert_fires (alarms.sh) left in DIR.
 
 Prometheus sees the scrape before the fault for ten minutes, then the scrape after the fault for ten
-minutes, in which counters of bytes keep their rate. The alert must fire only in the second period,
-or never if its name begins with "!". If alert_ends has added a scrape after the repair, the alert
-must end within twenty more minutes. TAP on stdout."""
+minutes. The alert must fire only in the second period, or never if its name begins with "!". If
+alert_ends has added a scrape after the repair, the alert must end within twenty more minutes. A
+scrape can ask for another duration. Within a period, counters of bytes keep their rate, and
+timestamps keep their distance from the present. TAP on stdout."""
 
 import json
 import re
 import subprocess
 import sys
+from itertools import accumulate
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-MINUTES = 10
-PERIODS = {"before": MINUTES, "after": MINUTES, "repaired": 2 * MINUTES}
+PERIODS = {"before": 10, "after": 10, "repaired": 20}
+DAY = 24 * 60
+# promtool's clock starts at 0, and no timestamp may lie before that.
+START = 10 * DAY
 
 
-def samples(path: Path) -> dict[str, str]:
-    return dict(re.findall(r"^(\w\S*) (\S+)$", path.read_text(), re.M))
+class Scrape:
+    def __init__(self, path: Path):
+        text = path.read_text()
+        self.samples = dict(re.findall(r"^(\w\S*) (\S+)$", text, re.M))
+        notes = dict(re.findall(r"^# (time|minutes) (\d+)$", text, re.M))
+        self.time = int(notes.get("time", 0))
+        self.minutes = int(notes.get("minutes", PERIODS[path.name]))
 
 
-def values(name: str, scrapes: list[dict[str, str]]) -> str:
-    periods = []
-    for before, now, minutes in zip([scrapes[0], *scrapes], scrapes, PERIODS.values()):
-        if "_bytes_total" in name and name in before and name in now:
-            step = max(int(now[name]) - int(before[name]), 0)
-            periods.append(f"{now[name]}+{step}x{minutes - 1}")
+def values(name: str, scrapes: list[Scrape], start: int) -> str:
+    periods = [f"_x{start}"] if start else []
+    for before, now in zip([scrapes[0], *scrapes], scrapes):
+        value = now.samples.get(name)
+        if value is None:
+            periods += ["stale"] * now.minutes
+        elif "_bytes_total" in name and name in before.samples:
+            periods.append(f"{value}+{max(int(value) - int(before.samples[name]), 0)}x{now.minutes - 1}")
+        elif "_timestamp_seconds" in name and float(value):
+            periods.append(f"{int(float(value)) - now.time + 60 * start}+60x{now.minutes - 1}")
+        elif now.minutes > DAY:
+            # promtool loads at most 10,000 samples for a query.
+            periods += ["_" if minute % 4 else value for minute in range(now.minutes)]
         else:
-            periods += [now.get(name, "stale")] * minutes
+            periods += [value] * now.minutes
+        start += now.minutes
     return " ".join(periods)
 
 
-def input_series(record: Path) -> list[dict[str, str]]:
-    scrapes = [samples(record / period) for period in PERIODS if (record / period).exists()]
-    names = {name for scrape in scrapes for name in scrape}
-    return [{"series": name, "values": values(name, scrapes)} for name in sorted(names)]
+def rule_of(alert: str, rules: Path) -> str:
+    """All rules together would take minutes for a week of samples."""
+    return re.search(rf"(?m)^ {{6}}- alert: {alert}\n(?: {{8}}.*\n)+", rules.read_text())[0]
 
 
-def expectation(alert: str, minute: int, fired: bool, since: str = "1h") -> dict[str, object]:
+def expectation(alert: str, end: int, minutes: int, fired: bool) -> dict[str, object]:
     name, *labels = alert.split()
     selector = re.sub(r"=([^,]*)", r'="\1"', ",".join([f"alertname={name}", *labels]))
-    return {"expr": f'max(max_over_time(ALERTS{{{selector},alertstate="firing"}}[{since}]))',
-            "eval_time": f"{minute}m",
+    return {"expr": f'max(max_over_time(ALERTS{{{selector},alertstate="firing"}}[{minutes}m]))',
+            "eval_time": f"{end - 1}m",
             "exp_samples": [{"labels": "{}", "value": 1}] if fired else []}
 
 
 def judge(record: Path) -> bool:
     alert = (record / "alert").read_text().strip()
     fires, alert = not alert.startswith("!"), alert.lstrip("!")
-    tests = [expectation(alert, MINUTES - 1, False), expectation(alert, 2 * MINUTES - 1, fires)]
+    rule = rule_of(alert.split()[0], record / "alerts.yml")
+    scrapes = [Scrape(record / period) for period in PERIODS if (record / period).exists()]
+    start = START if "_timestamp_seconds" in rule else 0
+    _, *ends = accumulate((scrape.minutes for scrape in scrapes), initial=start)
+    tests = [expectation(alert, ends[0], ends[0], False),
+             expectation(alert, ends[1], PERIODS["after"] if fires else ends[1], fires)]
     outcome = "fires" if fires else "is quiet"
-    if (record / "repaired").exists():
-        tests.append(expectation(alert, sum(PERIODS.values()) - 1, False, "2m"))
+    if len(ends) == 3:
+        tests.append(expectation(alert, ends[2], 2, False))
         outcome += ", and ends"
+    names = {name for scrape in scrapes for name in scrape.samples if name.split("{")[0] in rule}
+    series = [{"series": name, "values": values(name, scrapes, start)} for name in sorted(names)]
+    (record / "rule.yml").write_text("groups:\n  - name: test\n    rules:\n" + rule)
     (record / "test.yml").write_text(json.dumps({
-        "rule_files": [str(TOP / "tools/dist/monitoring/alerts.yml")],
-        "tests": [{"interval": "1m", "input_series": input_series(record),
-                   "promql_expr_test": tests}]}))
+        "rule_files": [str(record / "rule.yml")],
+        "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": tests}]}))
     run = subprocess.run([TOP / "tools/lab/promtool.sh", "test", "rules", record / "test.yml"],
                          capture_output=True, text=True, check=False)
     print("not ok" if run.returncode else "ok", f"- alert {alert}", outcome)
     if run.returncode:
-        print(re.sub(r"(?m)^", "# ", run.stdout + run.stderr))
+        print(re.sub(r"(?m)^", "# ", (record / "origin").read_text() + run.stdout + run.stderr))
     return not run.returncode
 
 
 if __name__ == "__main__":
-    results = [judge(record) for record in Path(sys.argv[1]).glob("alert.*")]
+    results = [judge(record) for record in Path(sys.argv[1]).resolve().glob("alert.*")]
     print(f"1..{len(results)}")
     sys.exit(not all(results))

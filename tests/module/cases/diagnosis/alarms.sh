@@ -199,10 +199,10 @@ t "a node has another timeout, is removed, or is not added yet" t_alarm_members 
 t_alarm_metrics_old() {
 	local file
 	file=$(grep -oP 'metrics --file \K\S+' "$TOP/tools/dist/systemd/raft-metrics.service")
-	ctl() { echo "node_textfile_mtime_seconds{file=\"$file\"} 600"; }
+	metrics_of() { echo "node_textfile_mtime_seconds{file=\"$file\"} 600"; }
 	scrape 1
 	alert_fires 1 RaftMetricsOld
-	ctl() { echo "node_textfile_mtime_seconds{file=\"$file\"} 2400"; }
+	metrics_of() { echo "node_textfile_mtime_seconds{file=\"$file\"} 2400"; }
 	alert_ends 1 RaftMetricsOld
 }
 t "the file of metrics is no longer written" t_alarm_metrics_old 1

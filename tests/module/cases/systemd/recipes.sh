@@ -102,7 +102,7 @@ t "the confined units take backups and metrics, also into a user's directory" t_
 
 t_recipe_backup_fails() {
 	demo 1
-	ctl() { at "$1" 'systemctl start raft-metrics; cat /var/lib/prometheus/node-exporter/raft.prom'; }
+	metrics_of() { at "$1" 'systemctl start raft-metrics; cat /var/lib/prometheus/node-exporter/raft.prom'; }
 	scrape 1
 	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]' Environment=DIRECTORY=/etc/raft/demo.conf
 	refused 1 failed systemd_on 1 'systemctl start raft-backup@demo'
