@@ -138,7 +138,8 @@ is "$(metric raft_peer_active ',peer="3"'),$(metric raft_peer_silent_seconds ',p
 	"... and of one that was never heard"
 dist=$top/tools/dist/monitoring
 missing=
-for name in $(grep -ohE '\braft_[a-z_]+' "$dist/alerts.yml" "$dist/dashboard.json" | sort -u); do
+# The module's tests check the metrics of raft-etcd.
+for name in $(grep -ohE '\braft_[a-z_]+' "$dist/alerts.yml" "$dist/dashboard.json" | grep -v ^raft_etcd_ | sort -u); do
 	grep -q "^# TYPE $name " "$tmp/out" || missing+=" $name"
 done
 is "${name:+some}$missing" some "alerts and dashboard ask for metrics that there are"

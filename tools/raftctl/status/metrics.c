@@ -308,6 +308,66 @@ static bool backup_has_failed(const struct raft_ioc_status *st)
 	       (!(st->member_flags & RAFT_MEMBER_WITNESS) || ctl_backup_timer_is_enabled(st->name));
 }
 
+/*
+ * While its timer is enabled, raft-backup@.service touches NAME.backup-done after each success.
+ * The time is 0 without that file, so that deleting the file ends the alert at once.
+ */
+static bool backup_time(const struct ctl_snapshot *snap, long long *value)
+{
+	char path[PATH_MAX];
+	struct stat stamp = { };
+
+	if (ctl_state_path(snap->st.name, ".backup-done", path) ||
+	    (stat(path, &stamp) && errno != ENOENT))
+		return false;
+	*value = stamp.st_mtime;
+	return true;
+}
+
+static bool backup_timer(const struct ctl_snapshot *snap, long long *value)
+{
+	*value = ctl_backup_timer_is_enabled(snap->st.name);
+	return true;
+}
+
+static bool state_machine_fitness(const struct ctl_snapshot *snap, long long *value)
+{
+	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
+
+	*value = self && self->flags & RAFT_PEER_FIT;
+	return self && snap->features & RAFT_FEATURE_FIT && ctl_expects_state_machine(&snap->st);
+}
+
+/*
+ * The gauges of nodes that store commands, which excludes witnesses.  @get returns false if there
+ * is no value.  Alerts look back at a machine that is gone, and whose raft_group_up is gone too, so
+ * these gauges have the group's id themselves.
+ */
+static const struct data_gauge {
+	const char *name;
+	const char *help;
+	bool (*get)(const struct ctl_snapshot *snap, long long *value);
+} data_gauges[] = {
+	{ "raft_backup_timer_enabled", "1 if raft-backup@.timer is enabled.", backup_timer },
+	{ "raft_backup_success_timestamp_seconds",
+	  "Time of the last scheduled backup, 0 if there was none.", backup_time },
+	{ "raft_state_machine_fit", "1 if the state machine reports that it works.",
+	  state_machine_fitness },
+};
+
+static void data_gauge_print(FILE *out, const struct data_gauge *g, const struct groups *all)
+{
+	const struct ctl_snapshot *snap;
+	long long value;
+
+	head_print(out, g->name, g->help);
+	for (snap = all->snap; snap < all->snap + all->n; snap++)
+		if (!(snap->st.member_flags & RAFT_MEMBER_WITNESS) && g->get(snap, &value))
+			fprintf(out, "%s{group=\"%s\",node=\"%u\",group_id=\"%#llx\"} %lld\n",
+				g->name, snap->st.name, snap->st.node_id,
+				(unsigned long long)snap->st.group_id, value);
+}
+
 static void backups_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap;
@@ -421,6 +481,8 @@ static void metrics_print(FILE *out, const struct groups *all)
 	}
 	voters_print(out, all);
 	backups_print(out, all);
+	for (i = 0; i < sizeof(data_gauges) / sizeof(*data_gauges); i++)
+		data_gauge_print(out, &data_gauges[i], all);
 	head_print(out, "raft_member_state", "1 for the state in which this node sees a member.");
 	for (snap = all->snap; snap < end; snap++)
 		states_print(out, snap);

@@ -1,0 +1,128 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# backup.sh - the nightly backup reaches its storage, and its absence raises an alert.
+# machine: um
+
+# shellcheck source=tests/module/units.sh
+. "$TOP/tests/module/units.sh"
+
+HOUR=60
+STAMP=/var/lib/raft/demo.backup-done
+
+# Prometheus sees all running machines, whose metrics come from the sandboxed unit.
+watch_machines() {
+	watched=("$@")
+	metrics_of() {
+		local i
+		for i in "${watched[@]}"; do
+			at "$i" 'systemctl reset-failed raft-metrics 2>/dev/null || :; systemctl start raft-metrics
+				cat /var/lib/prometheus/node-exporter/raft.prom'
+		done
+	}
+}
+# The timer is enabled but not started, so that it cannot fire during a test.
+enable_timer() { at "$1" 'systemctl enable raft-backup@demo.timer'; }
+back_up() { at "$1" 'systemctl start raft-backup@demo'; }
+age() { at "$1" "touch -c -d '$2 ago' $STAMP"; }
+remedy() { example Documentation/operate/alerts.rst RaftBackupMissing "$1"; }
+
+t_backup_mounted() {
+	demo 1
+	mkdir -p "$TMP/storage" /mnt/backup
+	echo "$TMP/storage /mnt/backup none bind,noauto" >"$TMP/fstab"
+	at 1 "mount --make-rshared /; touch /etc/fstab; mount --bind $TMP/fstab /etc/fstab"
+	enable_timer 1
+	unit_file 1 raft-backup@demo.service.d/override.conf "$(example Documentation/operate/backup.rst 'Use other storage' 1)"
+	for _ in first second; do
+		back_up 1
+		"$RAFT_TOOLS/raftdump" --check "$TMP"/storage/demo.???.backup
+		rm "$TMP"/storage/*
+	done
+	at 1 "rm $STAMP"
+	rmdir "$TMP/storage"
+	refused 1 failed systemd_on 1 'systemctl start raft-backup@demo'
+	at 1 "test -e /run/raft/demo.backup-failed; test ! -e $STAMP"
+	is "$(output at 1 'ls /mnt/backup')" "" "the files under the mount point"
+}
+t "a backup reaches the storage that a drop-in mounts, or else fails" t_backup_mounted 1
+
+t_backup_never_runs() {
+	demo 1
+	watch_machines 1
+	back_up 1
+	at 1 "test ! -e $STAMP"
+	scrape 1
+	minutes=$((72 * HOUR)) alert_quiet 1 RaftBackupMissing
+
+	# A failed dependency leaves no mark of a failure.
+	unit_file 1 raft-backup@demo.service.d/override.conf '[Unit]' Requires=missing.mount
+	enable_timer 1
+	refused 5 missing.mount systemd_on 1 'systemctl start raft-backup@demo'
+	minutes=$((47 * HOUR)) alert_quiet 1 RaftBackupMissing
+	minutes=$((49 * HOUR)) alert_fires 1 RaftBackupMissing group=demo node=1
+	unit_file 1 raft-backup@demo.service.d/override.conf '[Unit]'
+	back_up 1
+	alert_ends 1 RaftBackupMissing
+}
+t "an enabled timer without a success alerts after two days, and a manual backup promises nothing" t_backup_never_runs 1
+
+t_backup_after_restore() {
+	demo 1
+	watch_machines 1
+	enable_timer 1
+	back_up 1
+	scrape 1
+	at 1 'raftctl leave demo --force'
+	is "$(matching '^raft_backup' metrics_of 1)" "" "the metrics of a group that the machine has left"
+	at 1 'raftctl restore demo "$(ls -t /var/backups/raft/demo.???.backup | head -n 1)"'
+	restart_machine 1
+	unit_gets 1 active raft@demo
+	age 1 '47 hours'
+	alert_quiet 1 RaftBackupMissing
+	age 1 '49 hours'
+	alert_fires 1 RaftBackupMissing group=demo node=
+	remedy 1 | at 1 'sh -e'
+	alert_ends 1 RaftBackupMissing
+
+	age 1 '49 hours'
+	alert_fires 1 RaftBackupMissing
+	remedy 3 | at 1 'sh -e'
+	alert_ends 1 RaftBackupMissing
+
+	ALERT_RULES=$TMP/alerts.yml
+	cp "$TOP/tools/dist/monitoring/alerts.yml" "$TMP"
+	remedy 2 | (cd "$TMP"; sh -e)
+	remedy 1 | at 1 'sh -e'
+	age 1 '7 days'
+	minutes=$((72 * HOUR)) alert_quiet 1 RaftBackupMissing
+	age 1 '9 days'
+	alert_fires 1 RaftBackupMissing
+}
+t "a timer that a restore left disabled alerts; the steps for weekly and retired backups work" t_backup_after_restore 1
+
+t_backup_of_group() {
+	local i
+	demo 2
+	systemd_boot 3
+	at 3 'raftctl join demo 10.77.0.1 --witness' <"$TMP/token"
+	for i in 1 2 3; do enable_timer $i; done
+	for i in 1 2; do back_up $i; done
+	watch_machines 3
+	is "$(matching '^raft_backup_[st]' metrics_of 3)" "" "the witness's metrics"
+
+	# The backups have moved from machine 1 to machine 2, which later goes down.
+	at 1 'systemctl disable raft-backup@demo.timer'
+	age 1 '5 days'
+	watch_machines 1 2 3
+	minutes=$((72 * HOUR)) scrape 1
+	watch_machines 1 3
+	minutes=$((47 * HOUR)) alert_quiet 1 RaftBackupMissing
+	minutes=$((49 * HOUR)) alert_fires 1 RaftBackupMissing node=
+
+	# Both machines have the timer again, but only one succeeds.
+	enable_timer 1
+	watch_machines 1 2 3
+	minutes=$((49 * HOUR)) alert_fires 1 RaftBackupMissing node=1
+	alert_quiet 1 RaftBackupMissing node=
+}
+t "the newest backup counts for the group, also while its machine is down" t_backup_of_group
