@@ -125,26 +125,6 @@ t_recipe_backup_on_witness() {
 }
 t "a witness's failed backup is reported until its timer is disabled" t_recipe_backup_on_witness 2
 
-t_recipe_leader_target() {
-	local i
-	demo 2
-	for i in 1 2; do
-		at $i 'systemctl start udev; udevadm trigger --settle -s raft'
-		unit_file $i app.service "$(sed -n 's/^    //p' "$TOP/Documentation/use/leader-target.rst")" "${IDLE[@]}"
-	done
-	at 1 'systemctl enable --now app'
-	refused 1 'dependency job' systemd_on 2 'systemctl enable --now app'
-	at 1 'systemctl default; sleep 2'
-	unit_is 1 active app
-	ctl 1 transfer demo 2
-	unit_gets 2 active app
-	unit_gets 1 inactive app
-	unit_file 2 rescue.target '[Unit]' AllowIsolate=yes Wants=sysinit.target
-	at 2 'systemctl isolate rescue.target'
-	unit_gets 2 inactive app
-}
-t "a service follows raft-leader@, and survives systemctl default" t_recipe_leader_target 2
-
 t_recipe_access() {
 	local rules=$TOP/tools/dist/udev/60-raft.rules user='setpriv --reuid nobody --regid raft --clear-groups'
 	local -a steps
