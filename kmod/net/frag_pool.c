@@ -10,6 +10,7 @@
 #include <linux/vmalloc.h>
 
 #include "internal.h"
+#include "lib/alloc.h"
 
 static void fill(struct raft_frag_pool *pool, gfp_t gfp)
 {
@@ -20,7 +21,7 @@ static void fill(struct raft_frag_pool *pool, gfp_t gfp)
 		if (READ_ONCE(pool->spare[i]))
 			continue;
 		/* kmalloc() would round the size up to about twice as much. */
-		frags = __vmalloc(sizeof(*frags), gfp);
+		frags = raft_vmalloc(sizeof(*frags), gfp);
 		if (frags)
 			raft_frag_pool_put(pool, frags);
 	}

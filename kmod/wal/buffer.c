@@ -12,6 +12,7 @@
 #include <linux/vmalloc.h>
 
 #include "internal.h"
+#include "lib/alloc.h"
 
 #define AREAS_KEPT	2	/* the second is for when a hung disk holds the first */
 
@@ -32,7 +33,7 @@ int raft_wal_area_init(struct raft_wal_area *a, u32 bytes, gfp_t gfp)
 	unsigned int i;
 
 	/* Mempools add __GFP_NOMEMALLOC, about which __vmalloc() warns in Linux 7.3. */
-	a->buf = __vmalloc(n * PAGE_SIZE, gfp & ~__GFP_NOMEMALLOC);
+	a->buf = raft_vmalloc(n * PAGE_SIZE, gfp & ~__GFP_NOMEMALLOC);
 	a->bvec = kcalloc(n, sizeof(*a->bvec), gfp);
 	if (!a->buf || !a->bvec)
 		return -ENOMEM;
