@@ -54,7 +54,7 @@
  * @dirty: the state has changed since the last publication
  * @changed: role, term, leader or members changed since the last publication
  * @attached: the owner serves this group
- * @room_told: value of @requests.room when the watchers were last woken
+ * @room_seq_told: value of @requests.room_seq when the watchers were last woken
  * @log_reserve: raft_disk_reserve() of the log
  * @space: RAFT_SPACE_* as of the last publication
  * @full: tracks whether the log is full
@@ -97,7 +97,7 @@ struct raft_group_priv {
 	bool dirty;
 	bool changed;
 	bool attached;
-	u64 room_told;
+	u64 room_seq_told;
 	u32 log_reserve;
 	u8 space;
 	struct raft_full full;

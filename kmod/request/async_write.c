@@ -255,7 +255,7 @@ static bool first_is_due(struct raft_requests *rq)
 	struct raft_async_writes *aw = &rq->writes;
 	struct async_write *w = first_of(&aw->queued);
 	bool ready = w && may_propose(rq, w, 0, 0);
-	bool due = ready && !(aw->blocked && aw->room == rq->room) &&
+	bool due = ready && !(aw->blocked && aw->room_seq == rq->room_seq) &&
 		   (!raft_turn_is_contended(rq) || raft_turn_is_of(rq, RAFT_QUEUE_ASYNC));
 
 	/* A waiting write stays marked until it is proposed, so that it is not overtaken. */
@@ -307,7 +307,7 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 		return false;
 	fitting = raft_turn_is_contended(rq) ? count_fitting(rq, entries, n) : n;
 	aw->n_proposed = fitting ?: 1;
-	aw->room = rq->room;
+	aw->room_seq = rq->room_seq;
 	*ev = (struct raft_event) {
 		.type = RAFT_EV_PROPOSE,
 		.propose = { .entries = entries, .n = aw->n_proposed, .no_room = !fitting },

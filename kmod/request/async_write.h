@@ -32,8 +32,8 @@ struct raft_update;
  * @n_accepted: length of @accepted
  * @accepted_bytes: bytes of the commands in @accepted
  * @n_proposed: number of writes at the head of @queued that the current step proposes
- * @room: value of raft_requests.room before the last step
- * @blocked: the last step had no room, so wait until raft_requests.room changes
+ * @room_seq: value of raft_requests.room_seq before the last step
+ * @blocked: the last step had no room, so wait until raft_requests.room_seq changes
  * @waiting: the head of @queued is waiting for room or for its turn; read by any thread
  * @deadline: time of the next write timeout or submitter check, ktime ns, or U64_MAX
  *
@@ -53,7 +53,7 @@ struct raft_async_writes {
 	u32 n_accepted;
 	u64 accepted_bytes;
 	u32 n_proposed;
-	u64 room;
+	u64 room_seq;
 	bool blocked;
 	bool waiting;
 	u64 deadline;

@@ -100,18 +100,19 @@ void raft_backlog_close(struct raft_backlog *b)
 	}
 }
 
-/* Record that the oldest proposal did not fit.  @room is raft_requests.room before the attempt. */
-void raft_backlog_refused(struct raft_backlog *b, u64 room)
+/* Record that the oldest proposal did not fit.  @room_seq was read before the attempt. */
+void raft_backlog_refused(struct raft_backlog *b, u64 room_seq)
 {
-	b->room = room;
+	b->room_seq = room_seq;
 	b->retry_at = ktime_get_ns() + RAFT_BACKLOG_RETRY_NS;
 }
 
-/* Is the oldest proposal worth another attempt?  @room is raft_requests.room. */
-bool raft_backlog_is_due(struct raft_backlog *b, u64 room)
+/* Is the oldest proposal worth another attempt?  @room_seq is raft_requests.room_seq. */
+bool raft_backlog_is_due(struct raft_backlog *b, u64 room_seq)
 {
 	/* After a withdrawal, the new oldest proposal may need less room. */
-	if (b->room != room || (test_bit(0, &b->shortened) && test_and_clear_bit(0, &b->shortened)))
+	if (b->room_seq != room_seq ||
+	    (test_bit(0, &b->shortened) && test_and_clear_bit(0, &b->shortened)))
 		b->retry_at = 0;
 	return !b->retry_at || ktime_get_ns() >= b->retry_at;
 }

@@ -119,8 +119,8 @@ void raft_backlog_add(struct raft_backlog *b, struct raft_waiter *w, bool head);
 struct raft_waiter *raft_backlog_pop(struct raft_backlog *b);
 bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w);
 void raft_backlog_close(struct raft_backlog *b);
-void raft_backlog_refused(struct raft_backlog *b, u64 room);
-bool raft_backlog_is_due(struct raft_backlog *b, u64 room);
+void raft_backlog_refused(struct raft_backlog *b, u64 room_seq);
+bool raft_backlog_is_due(struct raft_backlog *b, u64 room_seq);
 
 static inline bool raft_backlog_is_empty(const struct raft_backlog *b)
 {

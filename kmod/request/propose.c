@@ -129,7 +129,7 @@ void raft_propose_room(struct raft_requests *rq)
 {
 	/* Pairs with READ_ONCE() in raft_ticket_poll(). */
 	WRITE_ONCE(rq->full, false);
-	rq->room++;
+	rq->room_seq++;
 	rq->dirty = true;
 }
 
@@ -194,7 +194,8 @@ static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entrie
 	u32 n = 0;
 	bool fits;
 
-	if (!backlog->steps || !backlog_has_turn(rq) || !raft_backlog_is_due(backlog, rq->room))
+	if (!backlog->steps || !backlog_has_turn(rq) ||
+	    !raft_backlog_is_due(backlog, rq->room_seq))
 		return 0;
 	backlog->steps--;
 	used = raft_turn_used(rq);
@@ -286,7 +287,7 @@ bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 					 pick_new(rq, entries);
 	if (!n)
 		return false;
-	rq->asked_room = rq->room;
+	rq->asked_room_seq = rq->room_seq;
 	rq->asked_no_room = no_room;
 	*ev = (struct raft_event) {
 		.type = RAFT_EV_PROPOSE,
@@ -304,7 +305,7 @@ u64 raft_propose_deadline(struct raft_requests *rq)
 	u64 deadline = READ_ONCE(rq->tickets.active) ? raft_tickets_deadline(rq) : U64_MAX;
 
 	if (backlog_has_turn(rq))
-		deadline = raft_backlog_is_due(&rq->backlog, rq->room) ? 0 :
+		deadline = raft_backlog_is_due(&rq->backlog, rq->room_seq) ? 0 :
 			   min(deadline, rq->backlog.retry_at);
 	if (deadline > ktime_get_ns())
 		return deadline;
@@ -347,7 +348,7 @@ static void leave_ticket(struct raft_requests *rq, struct raft_proposal *pr)
 {
 	/* The core also refuses proposals during compaction, which raft_turn_fit() cannot see. */
 	if (!rq->asked_no_room)
-		rq->tickets.retry_room = rq->asked_room + 1;
+		rq->tickets.retry_room_seq = rq->asked_room_seq + 1;
 	raft_ticket_take(rq, &pr->w, pr->ticket, room_for(pr, pr->n), pr->had_turn);
 }
 
@@ -399,7 +400,7 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 		serial += n;
 	}
 	if (refused == -EAGAIN && !list_empty(&rq->asked))
-		raft_backlog_refused(&rq->backlog, rq->asked_room);
+		raft_backlog_refused(&rq->backlog, rq->asked_room_seq);
 	return_to_backlog(rq);
 	/* The core failed in this step, so it will never apply these commands. */
 	if (up->flags & RAFT_UP_FAILED)

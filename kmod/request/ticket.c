@@ -109,7 +109,8 @@ static struct raft_ticket *next_grant(struct raft_requests *rq)
 	struct raft_ticket *t = first_ticket(&rq->tickets.waiting);
 	struct raft_room used;
 
-	if (!t || rq->room < rq->tickets.retry_room || !raft_turn_is_of(rq, RAFT_QUEUE_TICKETS))
+	if (!t || rq->room_seq < rq->tickets.retry_room_seq ||
+	    !raft_turn_is_of(rq, RAFT_QUEUE_TICKETS))
 		return NULL;
 	rq->tickets.kept_seen = rq->tickets.kept;
 	used = raft_turn_used(rq);
