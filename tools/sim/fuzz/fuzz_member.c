@@ -77,7 +77,7 @@ static bool named(const struct raft_change *c, u32 id)
 
 /*
  * A leader of the oldest release does not wait for the voters that a joint change
- * adds: releases.rst says to add them one at a time.
+ * adds: releases-early.rst says to add them one at a time.
  */
 static bool unwise(const struct raft_change_item *it)
 {
