@@ -372,7 +372,7 @@ struct raft_set_case {
 
 static const struct raft_set_case raft_set_cases[] = {
 	RAFT_SET_CASE(flags, 0, 0, "mask"),
-	RAFT_SET_CASE(flags, 0, 0x40000, "mask"),
+	RAFT_SET_CASE(flags, 0, 0x80000000, "mask"),
 	RAFT_SET_CASE(flags, 0, 0x3ffff, NULL),
 	RAFT_SET_CASE(n_keys, 1, RAFT_SET_PRIORITY, "keys"),
 	RAFT_SET_CASE(n_keys, 1, RAFT_SET_KEYS, NULL),
