@@ -292,8 +292,7 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	/*
 	 * 1. Reply false if term < currentTerm.
 	 * 2. Grant the vote if votedFor is null or the candidate (pitfall 7), and the candidate's
-	 * log
-	 *    is at least as up to date.
+	 *    log is at least as up to date.
 	 *
 	 * In addition, cast no new vote if the term already has a leader. A node that may have lost
 	 * its disk votes only if the request is addressed to its current incarnation, which shows
