@@ -55,7 +55,7 @@ struct raft_ticket {
  * @released: a granted ticket has released its room, and raft_propose_room() must still be called
  * @kept: total room reserved for the tickets in @granted
  * @kept_seen: the owner thread's private copy of @kept
- * @retry_room_seq: grant no ticket until raft_requests.room_seq reaches this value; owner thread only
+ * @retry_room_seq: no grant until raft_requests.room_seq reaches this value; owner thread only
  *
  * raft_backlog.lock protects the fields that do not belong to the owner thread.
  */
