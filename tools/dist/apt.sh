@@ -1,29 +1,40 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# apt.sh - installs the Debian packages that are missing. Never installs a kernel image, whose
-# hooks would change how the machine boots.
+# apt.sh - installs the Debian packages that are missing. Never removes a package, and never installs
+# a kernel image, whose hooks would change how the machine boots.
 #
 #   apt.sh install PACKAGE...    returns at once if all are installed
-#   apt.sh missing PACKAGE...    prints those that are not installed
+#   apt.sh missing PACKAGE...    prints those that no installed package is or provides
 #   apt.sh update                refreshes apt's lists
 set -eu
 export DEBIAN_FRONTEND=noninteractive
 
 die() { echo "apt.sh: $*" >&2; exit 2; }
+refuse() { die "$*. Nothing was installed. Use a Debian container, or install these packages yourself."; }
 apt_get() { apt-get -q -y -o DPkg::Lock::Timeout=900 -o APT::Sandbox::User=root "$@" </dev/null; }
+apt_install() { apt_get install --no-install-recommends -o APT::Get::AutomaticRemove=false "$@"; }
 
-missing() {
-	comm -23 <(printf '%s\n' "$@" | sort -u) \
-		<(dpkg-query -W -f '${db:Status-Abbrev}${Package}\n' | sed -n 's/^[ih]i //p' | sort -u)
+# Provides counts: Proxmox, for example, has its own package in place of qemu-system-x86.
+installed() {
+	dpkg-query -W -f '${db:Status-Abbrev}${Package},${Provides}\n' |
+		sed -nE 's/ *\([^)]*\)//g; s/, */\n/g; s/^[ih]i //p'
 }
 
-update() { apt_get update >&2; }
+missing() { printf '%s\n' "$@" | sort -u | grep -vxFf <(installed) || [ $? = 1 ]; }
+
+update() {
+	[ "$(id -u)" = 0 ] || die "apt's lists are missing or out of date. As root: apt-get update"
+	apt_get update >&2
+}
 
 try_install() {
-	local plan
-	plan=$(apt_get -s install --no-install-recommends "$@") || return
-	[[ $plan != *"Inst linux-image"* ]] || die "these packages would install a kernel: $*"
-	apt_get install --no-install-recommends "$@" >&2
+	local plan removed kernels
+	plan=$(apt_install -s "$@") || return
+	removed=$(sed -nE 's/^(Remv|Purg) (\S+).*/\2/p' <<<"$plan" | xargs)
+	kernels=$(sed -nE 's/^Inst ((linux-image|(proxmox|pve)-kernel)-\S+).*/\1/p' <<<"$plan" | xargs)
+	[ -z "$removed" ] || refuse "to install $*, apt would remove $removed"
+	[ -z "$kernels" ] || refuse "to install $*, apt would install the kernel $kernels"
+	apt_install --no-remove "$@" >&2
 }
 
 install() {
