@@ -13,8 +13,10 @@ LIBDIR	?= $(PREFIX)/$(if $(filter %/lib64/libc.so,$(LIBC)),lib64,lib)
 PYTHONDIR ?=
 MODULEDIR ?= /lib/modules
 DESTDIR	?=
-KDIR	?= $(firstword $(wildcard /lib/modules/$(shell uname -r)/build) \
-	     $(lastword $(sort $(wildcard /usr/src/linux-headers-6.1.*-amd64))))
+# A container lacks the running kernel's headers, so fall back to the newest that are installed.
+HEADERS	= $(wildcard $(addsuffix /Module.symvers,/lib/modules/*/build /usr/src/kernels/* /usr/src/linux-headers-*))
+KDIR	?= $(or $(wildcard /lib/modules/$(shell uname -r)/build), \
+	     $(shell printf '%s\n' $(HEADERS:/Module.symvers=) | sort -V | tail -n 1))
 B	:= build
 FAULTS	?=
 
@@ -27,7 +29,8 @@ INCLUDES := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
 
 .PHONY: all module programs tools help install modules_install tools-install etcd-install \
 	dkms-install uninstall html deb deb-module rpm clean distclean FORCE
-all: module programs
+# The programs come first, because they also build without kernel headers.
+all: programs module
 
 help::
 	@echo "make              the module (for KDIR), raftctl, raftdump, raft-etcd and libraftko, in build/"
