@@ -19,9 +19,10 @@ if [ -n "$kdir" ]; then
 	package=raft-module-$(tr 'A-Z_~' 'a-z--' <<<"$kver")
 fi
 tree=$out/$source-$version
-tools/dist/apt.sh install gcc make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
-	dpkg-dev debhelper dh-dkms dh-python python3 \
-	mandoc python3-sphinx
+# dpkg-buildpackage demands build-essential, although debian/control does not name it.
+packages=(build-essential debhelper)
+[ -n "$kdir" ] || packages+=(lib{sodium,nghttp2,ssl,http-parser}-dev dh-dkms dh-python python3 mandoc python3-sphinx)
+tools/dist/apt.sh install "${packages[@]}"
 rm -rf "$out"
 mkdir -p "$tree"
 tar -c --exclude=./build --exclude=./.git --exclude='*.o' . | tar -x -C "$tree"
