@@ -17,6 +17,23 @@ for program in $(sed -nE 's/^Exec[A-Za-z]+=(\/[^ ]+).*/\1/p' "$units"/raft*.serv
 	run test -x "$stage$program"
 	is "$rc" 0 "the units call $program, and it is there"
 done
+is "$(cd "$stage/usr/share/doc" && find . -path '*/examples/*' -perm -111 -printf '%f\n' | sort | xargs)" \
+	"$(cd "$top/examples" && grep -l '^#!' -- *.py | sort | xargs)" "the installed scripts among the examples are executable"
+
+# uninstall FILE...: runs make uninstall on a machine that has the module of make install, and FILEs.
+uninstall() {
+	local file
+	for file in lib/modules/6.1.0-1/updates/raft.ko "$@"; do install -D /dev/null "$tmp/machine/$file"; done
+	run make -s -C "$top" uninstall "DESTDIR=$tmp/machine"
+}
+uninstall usr/src/raft-0.9/dkms.conf
+has 'Linux 6.1.0-1 has no raft.ko now.*: make modules_install KDIR=/lib/modules/6.1.0-1/build$' "$tmp/out" \
+	"make uninstall names the way back"
+uninstall usr/src/raft-0.8/dkms.conf var/lib/dkms/raft/0.8/source
+has ': dkms install --force raft/0.8 -k 6.1.0-1$' "$tmp/out" "... to the version that DKMS has, but has not installed"
+uninstall lib/modules/6.1.0-1/updates/dkms/raft.ko.xz
+is "$rc $(grep -c 'no raft.ko' "$tmp/out")" "0 0" "... unless the kernel keeps a module"
+
 echo 'int sodium_init(void) { return -1; }' | cc -shared -fPIC -xc - -o "$tmp/broken.so"
 for program in raftctl raftdump; do
 	run env LD_PRELOAD="$tmp/broken.so" "$stage/usr/bin/$program" --help

@@ -64,9 +64,12 @@ library() {
 
 # manual PACKAGE EXAMPLE...: install or uninstall the state machine guide and the examples.
 manual() {
-	local file
+	local file mode
 	put 644 Documentation/use/state-machine.rst "$PREFIX/share/doc/$1/"
-	for file in "${@:2}"; do put 644 "$file" "$PREFIX/share/doc/$1/examples/"; done
+	for file in "${@:2}"; do
+		if [ "$(head -c 2 "$file")" = '#!' ]; then mode=755; else mode=644; fi
+		put $mode "$file" "$PREFIX/share/doc/$1/examples/"
+	done
 	[ "$action" = install ] || rmdir "$DESTDIR$PREFIX/share/doc/$1"{/examples,} 2>/dev/null || :
 }
 
@@ -105,19 +108,35 @@ etcd() {
 	put 644 $dist/systemd/raft-etcd@.service "$units/"
 }
 
+# dkms_versions: print the versions whose sources DKMS has and uses, the newest last.
+dkms_versions() {
+	local dir
+	for dir in "$DESTDIR"/usr/src/raft-*; do
+		[[ ! -e $dir/dkms.conf || ! -d $DESTDIR/var/lib/dkms/raft/${dir##*/raft-} ]] || echo "${dir##*/raft-}"
+	done | sort -V
+}
+
+# way_back KERNEL: say how the kernel gets a module again. DKMS does not install its own over that of
+# make install, but lists it as installed all the same, so dkms autoinstall would do nothing.
+way_back() {
+	local version command="make modules_install KDIR=$MODULEDIR/$1/build"
+	version=$(dkms_versions | tail -n 1)
+	[ -z "$version" ] || command="dkms install --force raft/$version -k $1"
+	echo "Linux $1 has no raft.ko now, so no group can start after a reboot. To get it back: $command"
+}
+
 # Only for uninstalling: module-install.sh installs the module. Older versions may have compressed it.
 module() {
-	local file kernel
+	local file kernel version
 	for file in "$DESTDIR$MODULEDIR"/*/updates/raft.ko{,.xz,.gz,.zst}; do
 		[ -e "$file" ] || continue
 		remove "$file"
 		kernel=${file%/updates/*}
 		[ -n "$DESTDIR" ] || depmod -a "${kernel##*/}"
+		[ -n "$(find "$kernel/" -name 'raft.ko*')" ] || way_back "${kernel##*/}"
 	done
-	for file in "$DESTDIR"/usr/src/raft-*/dkms.conf; do
-		[ -e "$file" ] || continue
-		file=${file%/*}
-		echo "DKMS still has the module: dkms remove raft/${file##*/src/raft-} --all"
+	for version in $(dkms_versions); do
+		echo "DKMS still has the module's sources. To remove it from DKMS too: dkms remove raft/$version --all"
 	done
 }
 
