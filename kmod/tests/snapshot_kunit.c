@@ -61,12 +61,17 @@ static struct raft_group *new_group(struct kunit *test)
 	return g;
 }
 
+/* Linux 7.3 renamed this type.  Kbuild reads the header. */
+#ifndef RAFT_HAS_RCU_GP_SEQ
+#define rcu_gp_seq rcu_gp_oldstate
+#endif
+
 /* Each thread that cuts the log waits for readers, also one that raises nothing. */
 static void snapshot_floor(struct kunit *test)
 {
 	static const u64 floors[] = { 600, 550, 600, 601 };
 	struct raft_group *g = new_group(test);
-	struct rcu_gp_oldstate reader;
+	struct rcu_gp_seq reader;
 	u64 highest = 0;
 	size_t i;
 

@@ -12,6 +12,11 @@
 
 #include "wal_cases.h"
 
+/* Older kernels keep these flags in an integer. */
+#ifndef EMPTY_VMA_FLAGS
+#define EMPTY_VMA_FLAGS 0
+#endif
+
 static char *wal_file;
 module_param(wal_file, charp, 0400);
 MODULE_PARM_DESC(wal_file, "file or block device for the raft_wal suite");
@@ -46,7 +51,7 @@ static int wal_test_init(struct kunit *test)
 	if (wal_file)
 		env->file = filp_open(wal_file, O_RDWR | O_LARGEFILE, 0);
 	else
-		env->file = shmem_file_setup("raft_wal_kunit", WAL_CASE_SIZE, 0);
+		env->file = shmem_file_setup("raft_wal_kunit", WAL_CASE_SIZE, EMPTY_VMA_FLAGS);
 	test->priv = env;
 	KUNIT_ASSERT_FALSE(test, IS_ERR(env->file));
 	file_zero(test, env->file);
