@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # smoke.sh build|kunit|cases|unit|mutant - the steps of make check. They build no kernel, and need
 # neither Debian, root nor git. TAP on stdout.
+#
+#   smoke.sh kunit stock-newest     the KUnit cases on another kernel of Debian, with its own KUnit
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 . tests/tap.sh
@@ -9,6 +11,7 @@ cd "$(dirname "$0")/.."
 prefer_installed_kernel
 export LAB_PACKAGES=smoke RAFT_TOOLS=$PWD/build RAFT_KO
 
+kernel=${2:-stock}
 UNITS=(core window frag seal slot wire disk wal wal_read wal_crash)
 ETCD_LIBRARIES=(libnghttp2-dev libssl-dev libhttp-parser-dev)
 
@@ -43,14 +46,14 @@ cases() {
 # Builds the module and its KUnit cases. Only Debian's KUnit source is known to exist and to compile.
 kunit_module() {
 	local log=build/kunit-build.log vars KDIR='' KVER='' MODULES=''
-	vars=$("$LAB/kernel.sh" stock) || exit
+	vars=$("$LAB/kernel.sh" "$kernel") || exit
 	eval "$vars"
 	mkdir -p build
 	if has_kunit "$KDIR" && ! grep -qs '/kunit\.ko' "$MODULES/lib/modules/$KVER"/modules.{dep,builtin}; then
 		tap_missing KUnit "the module kunit, which Fedora has in kernel-modules-internal"
-	elif RAFT_KO=$("$LAB/module.sh" stock --kunit 2>$log); then
+	elif RAFT_KO=$("$LAB/module.sh" "$kernel" --kunit 2>$log); then
 		return 0
-	elif boots_installed && ! has_kunit "$KDIR"; then
+	elif [ "$kernel" = stock ] && boots_installed && ! has_kunit "$KDIR"; then
 		tap_missing KUnit "a usable source of KUnit: $(tail -n 1 $log)"
 	else
 		tap_fail "the KUnit cases compile" $log
@@ -58,7 +61,7 @@ kunit_module() {
 	return 1
 }
 
-run_kunit() { TIER=quick tests/kunit.sh stock; }
+run_kunit() { TIER=quick tests/kunit.sh "$kernel"; }
 kunit() { ! kunit_module || tap_include '' run_kunit; }
 
 # A failed assertion must also be reported under kmod/tests/runner.

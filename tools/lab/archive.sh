@@ -8,11 +8,17 @@ none() { say "$*"; exit 4; }
 # mirror SUITE: print the URI of this machine's main or security mirror, whichever SUITE needs.
 mirror() {
 	local own
-	own=$(debian_suite)
+	has_debian_kernel || debian_suite >/dev/null
+	own=$(os_release VERSION_CODENAME)
 	[[ $1 != *-security ]] || own+=-security
+	# apt knows a source's codename only from its lists, which container images omit.
+	listed_uri "$own" || { "$LAB/deps.sh" -u && listed_uri "$own"; } || none "apt's lists have no $own"
+}
+
+listed_uri() {
 	# shellcheck disable=SC2016
 	apt-get indextargets --format '$(CODENAME) $(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' |
-		sed -n "s/^$own //p" | sort -u | grep -m 1 . || none "apt's sources have no $own"
+		sed -n "s/^$1 //p" | sort -u | grep -m 1 .
 }
 
 # lists SUITES ARCHITECTURE: switch apt to private package lists, leaving the system's untouched.
@@ -27,12 +33,16 @@ lists() {
 	done >"$dir/sources.list"
 	LISTS=(-o "Dir::Etc::SourceList=$dir/sources.list" -o Dir::Etc::SourceParts=/dev/null
 		-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache=$dir/cache"
-		-o "APT::Architectures::=$2" -o APT::Architectures::=amd64 -o APT::Sandbox::User=root)
+		-o "APT::Architectures::=$2" -o "APT::Architectures::=$DEBIAN_ARCH" -o APT::Sandbox::User=root)
 	# Refresh the lists after a week, but fall back to stale ones if that fails.
 	[ -n "$(find "$dir/lists" -name '*_Packages*' -mtime -7)" ] || update ||
 		[ -n "$(find "$dir/lists" -name '*_Packages*')" ] || none "cannot fetch the list of $1"
 	lab_unlock
 }
+
+# Switch apt to the lists of Debian 12, unless they are the system's own.
+bookworm_lists() { [ "$(os_release VERSION_CODENAME)" = bookworm ] || lists "bookworm bookworm-security" "$DEBIAN_ARCH"; }
+newest_lists() { lists "trixie trixie-backports" amd64; }
 
 update() {
 	if [ ${#LISTS[@]} = 0 ]; then "$LAB/deps.sh" -u; else

@@ -5,17 +5,16 @@
 # group NAME: prints Debian's packages.
 group() {
 	case $1 in
-	# These two are for make demo and make check, and have the same names on Ubuntu.
-	demo) echo gcc make libc6-dev libsodium-dev qemu-system-x86 busybox-static kmod cpio xz-utils e2fsprogs \
-		iproute2 procps mount socat ;;
+	# These two are for make demo and make check. prerequisites.sh probes for the same things.
+	demo) echo gcc make libc6-dev libsodium-dev "$QEMU_PACKAGE" kmod cpio xz-utils e2fsprogs iproute2 procps mount socat ;;
 	smoke) group demo; echo python3 libnghttp2-dev libssl-dev libhttp-parser-dev ;;
 	debian-kernel) echo gcc-12 pahole perl ;;
 	# pahole: a dependency of the 6.12 headers, which are unpacked rather than installed.
 	# gcc-12: the compiler of Debian 12's kernels, which the lab also uses on Debian 13.
 	build) echo gcc gcc-12 make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
 		kmod pkg-config bash pahole ccache liburing-dev ;;
-	# The guests run the host's programs.
-	guest) echo busybox-static kmod cpio xz-utils iproute2 ethtool nftables procps iputils-ping socat \
+	# The guests run the host's programs, and the busybox of busybox.sh.
+	guest) echo kmod cpio xz-utils iproute2 ethtool nftables procps iputils-ping socat \
 		dmsetup e2fsprogs mount util-linux python3 curl ;;
 	um | um-debug) group guest; echo linux-source-6.12 ccache gcc make libc6-dev flex bison bc libelf-dev libssl-dev patch ;;
 	vm) group guest; echo qemu-system-x86 gzip btrfs-progs vde2 ;;
@@ -36,15 +35,7 @@ group() {
 	podman) echo podman crun ;;
 	roots) echo mmdebstrap ;;
 	deb) echo lintian mmdebstrap ;;
-	headers) echo linux-headers-amd64 ;;
-	all) for g in build um vm check headers; do group "$g"; done ;;
+	all) for g in build um vm check; do group "$g"; done ;;
 	*) die "no such group: $1" ;;
 	esac
-}
-
-# fedora_packages demo|smoke: prints Fedora's equivalent of that group, and a kernel.
-fedora_packages() {
-	echo gcc make libsodium-devel qemu-system-x86-core busybox kmod cpio xz e2fsprogs iproute procps-ng \
-		util-linux socat findutils diffutils gawk kernel-{core,modules,devel}
-	[ "$1" = demo ] || echo python3 libnghttp2-devel openssl-devel llhttp-devel kernel-modules-internal
 }

@@ -104,6 +104,9 @@ write_scripts() {
 		if read -r line; then exit 5; fi
 		exit 42
 	EOF
+	script busybox <<-'EOF'
+		setpriv --reuid=65534 /bin/busybox true
+	EOF
 	script exit <<-'EOF'
 		exit "$1"
 	EOF
@@ -173,6 +176,11 @@ until_there() {
 	return 1
 }
 
+# Runs a command as on a host whose busybox, if it has one, is not static.
+with_dynamic_busybox() {
+	unshare --map-root-user --mount sh -ec '[ ! -e /bin/busybox ] || mount --bind /bin/false /bin/busybox; exec "$@"' sh "$@"
+}
+
 # common TAG RUNNER...: the tests that both um.sh and vm.sh must pass.
 common() {
 	local tag=$1
@@ -182,6 +190,8 @@ common() {
 	exits_with "$tag: arguments, environment, directory, exit code" 42 \
 		"$@" -o "$tmp/out-$tag" -e 'VAR=v "1"' -e HOST_PWD="$PWD" "$tmp/args" 'a  b' '$x "y" \'
 	exits_with "$tag: writable directory" 0 test -s "$tmp/out-$tag/file"
+	exits_with "$tag: /bin/busybox, although the host has no static one" 0 with_dynamic_busybox "$@" "$tmp/busybox"
+	RAFT_CACHE="$tmp/my cache" exits_with "$tag: a blank in the cache's path is refused" 2 "$@" "$tmp/exit" 0
 	exits_with "$tag: a module loads" 0 "$@" "$tmp/load" "$ko" none
 	exits_with "$tag: a warning is noticed" 125 "$@" "$tmp/load" "$ko" warn
 	exits_with "$tag: an expected warning is not" 0 "$@" "$tmp/load" "$ko" warn 'WARNING:.*labself_init'

@@ -36,8 +36,10 @@ own_option() {
 guest_arguments "$@"
 [ -n "$mem" ] || { mem=512; [ $kernel = um ] || mem=1024; }
 
+check_paths "$out" "${TMPDIR:-}"
 paths=$("$LAB/kernel.sh" $kernel) || die "no kernel"
 eval "$paths"
+busybox=$("$LAB/busybox.sh")
 
 pid=
 cleanup() {
@@ -94,7 +96,7 @@ exec 3> >(if [ -n "$verbose" ]; then exec tee "$ctl/klog" >&2; else exec cat >"$
 timeout ${tty:+--foreground} -k 5 "$timeout" "${pin[@]}" "$LINUX" "mem=${mem}M" rootfstype=hostfs ro "init=$LAB/um-init" \
 	"uml_dir=$ctl" umid=um con=null con0=$con0 ssl=null ssl0=null,fd:3 console=ttyS0 \
 	loglevel=7 panic=-1 ${ubd[@]+"${ubd[@]}"} \
-	"lab_ctl=$ctl" "lab_out=${out:-$ctl/out}" "lab_modules=$MODULES/lib/modules/$KVER" \
+	"lab_ctl=$ctl" "lab_out=${out:-$ctl/out}" "lab_modules=$MODULES/lib/modules/$KVER" "lab_busybox=$busybox" \
 	${noleaks:+lab_noleaks=1} ${tty:+lab_tty=1} $append <&5 >&4 2>&3 4>&- 5>&- &
 pid=$!
 exec 3>&- 4>&- 5>&-
