@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # deb.sh - builds the Debian packages, and checks them with lintian. TAP on stdout.
 #
-#   deb.sh [--long]     also install, upgrade and remove them in fresh systems
-#                       (deb-system.sh and deb-cluster.sh)
+#   deb.sh [--long]     also build, install, upgrade and remove them in fresh systems
+#                       (deb-bare.sh, deb-system.sh and deb-cluster.sh)
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -15,6 +15,7 @@ is "$rc" 0 "make deb"
 run lintian --allow-root --fail-on error,warning build/deb/*.deb
 is "$rc$(cat "$tmp/out")" 0 "lintian is content"
 [ "${1:-}" = --long ] || tap_done
+for suite in bookworm trixie; do tap_include '' tests/tools/deb-bare.sh $suite; done
 
 # build/packages/old gets the current packages, and build/packages/new the same with a later
 # version. The module is built for the User-mode Linux kernel, which is packaged too.
