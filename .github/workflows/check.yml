@@ -52,6 +52,21 @@ jobs:
             setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/nonexistent make $target
           done
 
+  arm64:
+    name: make demo and make check on arm64
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 40
+    container:
+      image: debian:13
+      options: --init
+    env:
+      CHECK_STRICT: 1
+    steps:
+      - uses: actions/checkout@v5
+      - run: apt-get update && apt-get install -y --no-install-recommends make
+      - run: make demo
+      - run: make check
+
   module:
     name: ${{ github.event_name == 'schedule' && 'make check-full' || 'make check and make check-ci' }}
     runs-on: ubuntu-24.04
