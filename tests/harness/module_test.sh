@@ -69,6 +69,11 @@ printf '%s\n' 'raft-test 1 begins: one' 'raft: the log is full' 'raft-test 2 beg
 accepts "klog_has: what this test made the kernel say" klog_has 'it runs'
 rejects "klog_has: what an earlier test did" '' klog_has 'is full'
 
+mkdir "$tmp/ctl"
+{ echo 'rcu: INFO: rcu_preempt detected stalls'; seq 1000; } >"$tmp/ctl/klog"
+LAB=$tmp/tools/lab rejects "verdict: a stall" 'the whole kernel log is in' verdict "$tmp/ctl" 0
+accepts "verdict: its whole kernel log is kept" cmp "$tmp/ctl/klog" "$tmp"/build/kernel-logs/*.log
+
 # t_of FUNC: runs one test as run.sh does, but without setup or cleanup.
 t_of() {
 	set +e
