@@ -188,8 +188,15 @@ void test_status(void)
 	       "STATUS with a flag");
 	s.flags = 0;
 	s.n_peers = 2;
+	expect(do_ioctl(dev, RAFT_IOC_STATUS, &s), 0, "STATUS with a count, but no array");
+	expect(s.n_peers, 1, "the count of members without an array");
+	expect(do_ioctl(dev, RAFT_IOC_STATUS, &s), 0, "STATUS again on the same structure");
+	expect(s.n_peers, 1, "the count of members in the second call");
+	s.n_peers = 2;
+	s.peer_size = sizeof(peers[0]);
 	expect(do_ioctl(dev, RAFT_IOC_STATUS, &s), -EINVAL,
 	       "STATUS with peers at NULL");
+	s.peer_size = 0;
 	s.peers = (uintptr_t)peers;
 	expect(do_ioctl(dev, RAFT_IOC_STATUS, &s), -EINVAL,
 	       "STATUS with peers of size 0");
