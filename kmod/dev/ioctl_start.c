@@ -156,7 +156,7 @@ static int start_prepare(struct net *net, struct raft_group_params *p,
 
 	err = raft_args_in(&p->ioc, sizeof(p->ioc), RAFT_START_V1, arg);
 	if (err)
-		return err;
+		return err == -EINVAL ? start_refuse("size: too small") : err;
 	why = raft_settings_check_start(&p->ioc);
 	if (why)
 		return start_refuse(why);

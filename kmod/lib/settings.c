@@ -236,6 +236,8 @@ static const char *check_listen(struct raft_group_params *p)
 {
 	struct raft_ioc_member *m = &p->ioc.listen;
 
+	if (!memchr_inv(m, 0, sizeof(*m)))
+		return "node_id: not in members, and listen is empty";
 	if (m->id && m->id != p->ioc.node_id)
 		return "listen.id: neither 0 nor node_id";
 	if (m->flags)
