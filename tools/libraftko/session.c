@@ -7,28 +7,45 @@
  */
 #include "internal.h"
 
-/*
- * The timeout is long, to keep retries rare.  An attempt that has timed out may still open a
- * session, which can evict another client's session.
- */
+/* A worker outlives raftko_close() until its call returns, so the calls need a timeout. */
 #define OPEN_TIMEOUT_MS	10000
+
+/*
+ * An opening that has timed out stays pending, and can later evict another client's session.  A
+ * barrier leaves nothing behind.  So if openings may be stuck on this node, a barrier must first
+ * show that the node reaches its leader.  A witness refuses barriers.
+ */
+static bool needs_barrier(const struct raftko *r, const struct rko_job *job)
+{
+	return (job->error == -ETIMEDOUT || r->status.pending) &&
+	       r->status.role != RAFT_ROLE_WITNESS;
+}
 
 void rko_session_turn(struct raftko *r)
 {
 	struct rko_job *job = &r->jobs[RKO_JOB_SESSION];
 	struct raft_ioc_session *call = &job->arg.session;
+	struct raft_ioc_read *barrier = &job->arg.read;
 	struct rko_request *q = rko_first(r, RKO_OPENING);
+	bool was_barrier = job->request == RAFT_IOC_READ, reaches_leader = false;
 
 	if (rko_job_ended(r, job) && q) {
-		if (!job->error)
+		if (!job->error && was_barrier)
+			reaches_leader = true;
+		else if (!job->error)
 			rko_request_end(r, q, (struct raftko_reply){ .index = call->client });
 		else if (job->error != -ETIMEDOUT && !rko_is_transient(r, job->error))
 			rko_request_abort(r, q, job->error);
 	}
 	if (!rko_first(r, RKO_OPENING) || !r->status.leader || !rko_job_ready(r, job))
 		return;
-	*call = (struct raft_ioc_session){ sizeof(*call), 0, OPEN_TIMEOUT_MS };
-	rko_job_start(r, job, RAFT_IOC_SESSION);
+	if (!reaches_leader && needs_barrier(r, job)) {
+		*barrier = (struct raft_ioc_read){ sizeof(*barrier), 0, OPEN_TIMEOUT_MS };
+		rko_job_start(r, job, RAFT_IOC_READ);
+	} else {
+		*call = (struct raft_ioc_session){ sizeof(*call), 0, OPEN_TIMEOUT_MS };
+		rko_job_start(r, job, RAFT_IOC_SESSION);
+	}
 }
 
 /* A hash of a command, never 0.  It is not stored, so the byte order does not matter. */
