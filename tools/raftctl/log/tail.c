@@ -17,8 +17,12 @@
 /* Large enough for the longest record, or for many short ones. */
 #define BUFFER		(2u << 20)
 
+/* How long a warning may delay the output on a node without a quorum. */
+#define BARRIER_MS	1000
+
 struct tail_args {
 	const char *group;
+	int fd;
 	uint64_t from;
 	uint64_t last;
 	uint64_t count;
@@ -47,6 +51,13 @@ static void record_json(const struct raft_record *r, const void *data)
 	raft_json_end(&j);
 }
 
+static bool has_retention(int fd)
+{
+	struct raft_ioc_status st;
+
+	return !raft_ioc_status(fd, &st, NULL) && (st.retain_entries || st.retain_bytes);
+}
+
 /* A snapshot is not a command, so formats that print only commands report it on stderr. */
 static bool snapshot_print(const struct raft_record *r,
 			   const struct tail_args *args)
@@ -64,6 +75,9 @@ static bool snapshot_print(const struct raft_record *r,
 	} else if (args->longer) {
 		printf("%" PRIu64 "\t%" PRIu64 "\tsnapshot\t\n",
 		       (uint64_t)r->index, (uint64_t)r->term);
+	} else if (has_retention(args->fd)) {
+		ctl_warn("the commands up to %" PRIu64 " are gone; retention keeps only later ones",
+			 (uint64_t)r->index);
 	} else {
 		ctl_warn("a snapshot has the commands up to %" PRIu64
 			 "; going on after it", (uint64_t)r->index);
@@ -208,6 +222,25 @@ static int last_find(int fd, uint64_t want, uint64_t *from)
 	return ret;
 }
 
+/*
+ * An index beyond the end of the log may have been stored before a restore.  On a node that lags,
+ * such an index is normal, so warn only if a barrier shows that this node is current.
+ */
+static void warn_beyond_end(int fd, uint64_t from)
+{
+	struct raft_ioc_status st;
+	uint64_t index;
+
+	if (raft_ioc_status(fd, &st, NULL) || from <= st.last + 1 || !st.leader)
+		return;
+	if (raft_ioc_read(fd, 0, BARRIER_MS, &index) || raft_ioc_status(fd, &st, NULL) ||
+	    from <= st.last + 1)
+		return;
+	ctl_warn("--from %" PRIu64 ": the log ends at index %" PRIu64 ", so the commands in between "
+		 "will be skipped; an index from before a restore or recovery is no longer valid",
+		 from, (uint64_t)st.last);
+}
+
 static int tail_run(struct tail_args *args)
 {
 	int fd, code, ret = 0;
@@ -217,6 +250,9 @@ static int tail_run(struct tail_args *args)
 	code = ctl_attach(args->group, O_RDONLY | O_NONBLOCK, &fd);
 	if (code)
 		return code;
+	args->fd = fd;
+	if (args->has_from)
+		warn_beyond_end(fd, from);
 	if (args->has_last)
 		ret = last_find(fd, args->last, &from);
 	if (!ret && (args->has_last || args->has_from) &&
