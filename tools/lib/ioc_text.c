@@ -84,7 +84,7 @@ static const char *propose_text(int error)
 	case -EINTR:
 		return "interrupted: the outcome is UNKNOWN";
 	case -ETIMEDOUT:
-		return "timed out: the outcome is UNKNOWN, it may commit later; look first";
+		return "timed out: the outcome is UNKNOWN, it may commit later, even if no log has it yet";
 	case -EINVAL:
 		return "a command has 1 to 1048576 bytes";
 	case -EKEYEXPIRED:
