@@ -56,7 +56,7 @@ static int attempt(int dev, struct raft_ioc_propose *p)
 static bool permanent(int error)
 {
 	return error == EACCES || error == EPERM || error == ENOTTY || error == EINVAL ||
-	       error == EMSGSIZE || error == EOPNOTSUPP || error == EKEYEXPIRED;
+	       error == EISDIR || error == EMSGSIZE || error == EOPNOTSUPP || error == EKEYEXPIRED;
 }
 
 int main(int argc, char **argv)
