@@ -117,6 +117,8 @@ tour() {
 	# shellcheck source=/dev/null
 	. "$TOUR/programs/$1.sh"
 	[ -z "${2:-}" ] || "variant_$2"
+	# Otherwise ARP would turn a one-way partition into a full one.
+	lab_static_arp
 	set_up
 	create_group
 	for role in $ROLES; do for i in 1 2 3; do supervise "$role" $i & done; done
