@@ -44,6 +44,36 @@ for language in "${languages[@]}"; do
 	renew
 done
 
+# The program blocks while it prints the first record, and a snapshot replaces the second one.
+is_overtaken() {
+	local pid code=0
+	head -c 1048575 ./command | raftctl propose -g demo -q --stdin
+	# shellcheck disable=SC2086
+	timeout 120 ${programs[$1]} >fifo 2>err &
+	pid=$!
+	{
+		read -r -n 1 _
+		raftctl snapshot demo --empty >/dev/null
+		cat >/dev/null
+	} <fifo
+	wait $pid || code=$?
+	[ $code = 1 ] && [ ! -s err ]
+}
+mkfifo fifo
+for language in "${languages[@]:1}"; do
+	check "$language: a reader that is overtaken gets flag 1" is_overtaken "$language"
+	renew
+done
+
+has_read_all() { [ "$(stat -c %s out)" = 1048576 ]; }
+exits_while_reading() {
+	: >out
+	run Node exit &
+	until_true has_read_all && sleep 1 && : >fifo && wait $!
+}
+check "Node can exit while it waits for a command" exits_while_reading
+renew
+
 python3 "$built/follow.py" >followed &
 reader=$!
 has_read() { [ "$(xargs <followed)" = "$1" ]; }

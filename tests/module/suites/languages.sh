@@ -5,7 +5,7 @@
 #
 # Each program proposes the contents of the file "command". It then prints the log, and exits after
 # a command of the same length. Given an argument, it instead makes the calls that the page warns
-# of.
+# of. The Node program with the argument "exit" reads until the file "fifo" ends.
 set -eu -o pipefail
 cd "$(dirname "$0")/../../.."
 top=$PWD
@@ -25,7 +25,7 @@ $(snippet Shell)
 END
 
 cat >c.c <<END
-$(printf '#include <%s.h>\n' err fcntl stdio stdlib unistd linux/raft)
+$(printf '#include <%s.h>\n' err errno fcntl stdio stdlib unistd linux/raft)
 static char command[RAFT_COMMAND_MAX + 1];
 static size_t len;
 
@@ -67,7 +67,7 @@ END
 
 cat >go.go <<END
 package main
-import ("bufio"; "encoding/binary"; "os"; "time")
+import ("bufio"; "encoding/binary"; "errors"; "os"; "syscall"; "time")
 var command, _ = os.ReadFile("command")
 
 func handle(flags uint32, data []byte) {
@@ -142,10 +142,12 @@ import fs from "fs";
 const command = fs.readFileSync("command");
 function handle(flags, data) {
     fs.writeSync(1, data);
-    if (flags || data.length == command.length)
+    if (flags || data.length == command.length && process.argv[2] != "exit")
         process.exit(flags);
 }
-if (process.argv[2])
+if (process.argv[2] == "exit")
+    fs.promises.readFile("fifo").then(() => process.exit(0));
+else if (process.argv[2])
     process.exit(await fs.promises.writeFile("/dev/raft-demo/log", command));
 $(snippet Node)
 END
