@@ -2,8 +2,16 @@
 /*
  * raft.h - the user-space API of raft.ko: the ioctls of /dev/raft.
  *
- * raft(4) describes read(2), write(2), lseek(2) and poll(2).  For examples, see
- * Documentation/use/state-machine.rst and Documentation/use/api.rst.
+ * raft(4) describes read(2), write(2), lseek(2) and poll(2).  Besides these, most programs need
+ * only four ioctls:
+ *
+ * RAFT_IOC_PROPOSE  append a command to the log, and get its index
+ * RAFT_IOC_SESSION  open a session, in which a retried command is applied once
+ * RAFT_IOC_READ     wait until this node has every acknowledged command (a barrier)
+ * RAFT_IOC_STATUS   get the node's role and indexes, and the identity of its log
+ *
+ * A state machine adds APPLIED, SNAPSHOT and SNAPSHOT_OPEN.  START and STOP run a node without
+ * raftctl.  Documentation/use/api.rst explains these calls with the programs in examples/.
  *
  * A group is one replicated log.  An open /dev/raft is bound to one group until it is closed: the
  * only group in its network namespace, or the one named by RAFT_IOC_ATTACH.
@@ -13,8 +21,9 @@
  * TRANSFER, SET, JOIN, OVERRIDE, GATE, and FENCE with a flag fail with EPERM, even for root.
  *
  * Each structure begins with its size.  Trailing fields that the module does not know must be zero
- * (E2BIG), and missing ones are treated as zero.  Reserved fields and unknown flags must be zero
- * (EINVAL).
+ * (E2BIG).  Fields that a later version has added may be missing, and are treated as zero, but a
+ * size below that of the structure's first version is EINVAL.  Reserved fields and unknown flags
+ * must be zero (EINVAL).
  *
  * errno         meaning                                        safe to retry?
  * E2BIG         an unknown field is set                         no
@@ -22,30 +31,32 @@
  * EADDRNOTAVAIL this node's address is not a local address      no
  * EAFNOSUPPORT  IPv6 is unavailable; (JOIN) no such socket      no
  * EAGAIN        1024 proposals or max_uncommitted bytes wait    yes
- *               for commit at this node; or nothing to read
+ *               for commit at this node (a blocking call: until
+ *               its timeout); or nothing to read
  * EBADF         log_fd is not an open file, or /dev/raft was    no
  *               not opened for writing
  * EBUSY         the log or a snapshot file is in use; the file  later
  *               is bound to another group; a similar request is
  *               in progress; (SNAPSHOT) see its structure;
  *               (STOP, FENCE) the fence is armed
- * ECANCELED     the group stopped: the outcome is UNKNOWN       check first
+ * ECANCELED     the group stopped: the outcome is UNKNOWN       in a session
  * EEXIST        a group with this name or id exists here;       no
  *               (SNAPSHOT) a snapshot already covers @index
  * EFAULT        bad address                                     no
  * EFBIG         the snapshot is too large for its file          no
  * EILSEQ        the log is corrupted beyond repair, or a        no
  *               snapshot is corrupted: wait for its replacement
- * EINTR         interrupted by a signal: the outcome is UNKNOWN check first
+ * EINTR         interrupted by a signal: the outcome is UNKNOWN in a session
  *               Any signal interrupts read(2) and WAIT, but
  *               only a fatal one a proposal, SESSION or READ
  * EINVAL        bad argument, size, flag or id                  no
  * EIO           the group has failed, see the status; (read(2)) no
  *               an entry cannot be read from the disk
- * EKEYEXPIRED   the session expired or has a later command:     check first
+ * EKEYEXPIRED   the session expired or has a later command:     no
  *               this call applied nothing, but an earlier
  *               attempt may have
- * EMEDIUMTYPE   the log or a snapshot file has foreign content  no
+ * EMEDIUMTYPE   the log or a snapshot file has foreign content, no
+ *               or the log is empty without RAFT_START_CREATE
  * EMSGSIZE      RAFT_COMMAND_MAX, RAFT_RESULT_MAX or            no
  *               RAFT_BATCH_BYTES is exceeded
  * ENODATA       (SNAPSHOT_OPEN) there is no snapshot; (START)   no
@@ -72,13 +83,18 @@
  *               file belongs to another log; (read(2) of a
  *               snapshot) another one has replaced it; (FENCE)
  *               this node has no lease in that term
- * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     check first
+ * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     in a session
  * EXDEV         (START) @members differs from the log's initial no
  *               members or roles
  *
  * A proposal with any other error than those marked UNKNOWN was not applied, and never will be by
  * this call.  On success, the command is durable on a quorum and was applied once.  It is always
- * safe to retry READ, or a proposal with the same session and serial.
+ * safe to retry READ, or a proposal with the same session and serial.  But the error of a retry
+ * does not settle an earlier UNKNOWN attempt, and neither does the command's absence from the log.
+ *
+ * After ETIMEDOUT, a proposal or SESSION stays pending, and the kernel keeps resending it.  So each
+ * retry uses up room, and later adds a log entry.  To wait out an outage, set @timeout_ms to all
+ * ones instead, and retry only when the call returns.
  *
  * No call waits for a state machine's snapshot, so ENOSPC is normal under load: retry until
  * your own deadline.  If ENOSPC persists while the log is empty (@first is above @last in
@@ -146,8 +162,8 @@
  * @incarnation: incarnation (boot number) of @origin at the time
  * @serial: sequence number of the proposal within that incarnation
  *
- * The header grows only if a flag of RAFT_IOC_ATTACH asks for it.  So a buffer for the header
- * and RAFT_COMMAND_MAX bytes holds any record.
+ * A buffer for the header and RAFT_COMMAND_MAX bytes holds any record.  The header grows only if a
+ * flag of RAFT_IOC_ATTACH asks for it, and the buffer must then grow too.
  */
 struct raft_record {
 	__u32 size;
@@ -412,7 +428,7 @@ struct raft_ioc_name {
  * @flags: RAFT_PROPOSE_*
  * @data: user pointer to the command
  * @len: length of the command, 1 to RAFT_COMMAND_MAX
- * @timeout_ms: 0 for the group's propose timeout
+ * @timeout_ms: 0 for the group's propose timeout; all ones for no timeout
  * @index: log index of the command (out); 0 with RAFT_PROPOSE_NOWAIT, or if the command reached
  *	this node only in a snapshot
  * @term: term of the entry (out)
@@ -477,7 +493,7 @@ struct raft_ioc_command {
  * @commands: user pointer to the commands, at most RAFT_BATCH_BYTES in total
  * @n_commands: number of commands, 1 to RAFT_BATCH_MAX
  * @command_size: sizeof(struct raft_ioc_command)
- * @timeout_ms: for the whole batch; 0 for the group's propose timeout
+ * @timeout_ms: for the whole batch; 0 for the group's propose timeout; all ones for no timeout
  * @reserved: 0
  *
  * Since version 4.  A batch is ordered but not atomic, and other commands may interleave with it.
@@ -486,7 +502,8 @@ struct raft_ioc_command {
  *
  * If an argument is invalid, nothing is proposed: EBADF, E2BIG, EFAULT or EINVAL (which may leave
  * @error unset), EMSGSIZE or ENODEV.  If a command is rejected later (EAGAIN, ENOSPC, ENOTCONN,
- * ENOMEM, EIO), so are all that follow it.  EAGAIN occurs only with RAFT_PROPOSE_NONBLOCK.
+ * ENOMEM, EIO), so are all that follow it.  Without RAFT_PROPOSE_NONBLOCK, EAGAIN means that there
+ * was no room until the timeout.
  */
 struct raft_ioc_propose_batch {
 	__u32 size;
@@ -502,7 +519,7 @@ struct raft_ioc_propose_batch {
  * struct raft_ioc_session - RAFT_IOC_SESSION: open a client session
  * @size: sizeof this structure
  * @flags: 0
- * @timeout_ms: 0 for the propose timeout of the group
+ * @timeout_ms: 0 for the group's propose timeout; all ones for no timeout
  * @reserved: 0
  * @client: id of the session (out)
  *
@@ -515,8 +532,12 @@ struct raft_ioc_propose_batch {
  * or a leader's snapshot only if the state machine stores the last result of each session in
  * its snapshots, and reports these with RAFT_IOC_APPLIED after loading.  libraftko does so.
  *
- * This call has the errors of RAFT_IOC_PROPOSE.  If the outcome is UNKNOWN, open another
- * session: an unused one does no harm.
+ * This call has the errors of RAFT_IOC_PROPOSE.  If the outcome is UNKNOWN, open another session.
+ * But the first may still open, and an unused session can close another client's.  So wait without
+ * a timeout, rather than retry throughout an outage.
+ *
+ * A restored or recovered group gives out the same ids again.  Keep @group_id and @history of the
+ * status with the id, and compare them after each open(2).
  */
 struct raft_ioc_session {
 	__u32 size;
@@ -542,7 +563,8 @@ struct raft_ioc_session {
  *
  * Since version 2.  Call it in log order; skipped commands have no result.  If a restarted state
  * machine repeats a result, the first one is kept.  Needs write access, subject to @state_gid.
- * Also call it after loading a snapshot or a stored state, or retries wait in vain.
+ * Also call it after loading a snapshot or a stored state, or retries wait in vain.  A node that
+ * has just started may not have @index yet, so repeat that call until it succeeds.
  */
 struct raft_ioc_applied {
 	__u32 size;
@@ -906,6 +928,9 @@ struct raft_ioc_join {
  * readers and lagging members start from the current snapshot.  While a follower is catching up
  * from an older one, a leader postpones compaction for as long as its log has space.
  *
+ * Take @index from the file position, because entries without a record fill the log too.  With
+ * RAFT_STATUS_FULL, set @keep to 0: the kernel does not ask again if kept entries fill the log.
+ *
  * EBUSY: another snapshot is being taken or received, or the previous one is still open or being
  * sent and the log has space.  A fatal signal aborts the call (EINTR).  Needs write access,
  * subject to @state_gid.
@@ -1207,7 +1232,7 @@ struct raft_ioc_peer {
  * @commit: commit index
  * @applied: applied index
  * @incarnation: this node's boot number
- * @pending: undecided local proposals
+ * @pending: undecided local proposals; can lag by over a second on a node that is cut off
  * @failed: RAFT_FAILED_*
  * @error: errno of RAFT_FAILED_DISK, positive.  With RAFT_FAILED_INVARIANT, ESTALE means that the
  *	node was rolled back or cloned together with its memory
@@ -1226,7 +1251,8 @@ struct raft_ioc_peer {
  * @dup_id_seen: alarm: datagrams from another node with this node's id; stop one of the two
  * @disk_writes: completed log writes
  * @disk_bytes: bytes written to the log
- * @n_peers: capacity of @peers (in), number of members (out)
+ * @n_peers: capacity of @peers (in), number of members (out).  With an array, set it again before
+ *	each call.  The input is ignored if @peers and @peer_size are both 0
  * @peer_size: sizeof(struct raft_ioc_peer)
  * @peers: user pointer to an array of struct raft_ioc_peer, or 0
  * @config_index: log index of the configuration in force, 0 for the initial one
@@ -1275,8 +1301,9 @@ struct raft_ioc_peer {
  * @timers_late: deadlines that were handled more than a tenth of the election timeout late
  * @history: name of the log's history, usually the date of its first entry in ms since 1970.
  *	RAFT_HISTORY_RESTORED is added to the date of a restore or a recovery.
- *	A stored state belongs to this log only if both @group_id and @history are equal.  0:
- *	unknown, before the first commit or if an older version compacted entry 1 on all nodes
+ *	A stored state belongs to this log only if both @group_id and @history are equal.  A new log
+ *	has 0 until its first commit, so compare after RAFT_IOC_READ.  It is then 0 only if an older
+ *	version compacted entry 1 on all nodes
  * @alarm: RAFT_ALARM_*: the oldest alarm in force
  * @alarm_node: the node that @alarm is about; it need not be a member
  * @alarm_detail: RAFT_ALARM_HISTORY: that node's history.  RAFT_ALARM_DIVERGED: an index at which
