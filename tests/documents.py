@@ -58,6 +58,15 @@ def other_programs() -> Iterator[str]:
             yield f"{page}: {path}"
 
 
+def untested_blocks() -> Iterator[str]:
+    """Blocks of api.rst that neither quote an example nor compile as part of the page's program."""
+    program = subprocess.run([TOP / "tests/api_page.py"], capture_output=True, text=True, check=True).stdout
+    compiler = subprocess.run(["cc", "-Wall", "-Werror", "-Iuapi", "-fsyntax-only", "-xc", "-"], cwd=TOP,
+                              input=program, capture_output=True, text=True, check=False)
+    if compiler.returncode:
+        yield from re.findall(r"^.*error.*", compiler.stderr, re.M)[:5] or ["cc has failed"]
+
+
 def other_pitfalls() -> Iterator[str]:
     """Numbers that comments cite and the page lacks, and tests there that do not exist."""
     page = (TOP / "Documentation/internals/pitfalls.rst").read_text(encoding="utf-8")
@@ -152,6 +161,7 @@ def main() -> None:
     for text, wrong in (("every link in the documents leads somewhere", dead_links()),
                         ("files, functions and constants in the documents exist", unknown_names()),
                         ("programs in the documents are as they are", other_programs()),
+                        ("each block of api.rst quotes an example, or compiles", untested_blocks()),
                         ("the page of pitfalls has what comments cite", other_pitfalls()),
                         ("the functions and scenarios for the paper's rules exist", other_rules()),
                         ("the functions on the architecture page exist", unknown_functions()),

@@ -1,0 +1,38 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""api_page.py - prints a C program made of the code blocks of api.rst that quote no example.
+
+A block quotes an example if its lines are in one file of examples/, in that order. A line "..."
+skips any amount of code. documents.py compiles the program, and t_api_page runs it."""
+
+import re
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[1]
+HEADERS = "err fcntl stdint stdio sys/ioctl unistd linux/raft"
+
+
+def stripped(text):
+    return "\n" + "".join(" ".join(line.split()) + "\n" for line in text.splitlines() if line.strip())
+
+
+def quotes(block, source):
+    parts = re.split(r"(?<=\n)\.\.\.\n", stripped(block).lstrip("\n"))
+    return re.search("\n" + "(?:.*\n)*?".join(map(re.escape, parts)), source)
+
+
+def main():
+    page = (TOP / "Documentation/use/api.rst").read_text(encoding="utf-8")
+    sources = [stripped(path.read_text(encoding="utf-8")) for path in TOP.glob("examples/*.c")]
+    for header in HEADERS.split():
+        print(f"#include <{header}.h>")
+    print("int main(void)\n{")
+    # A block may use the variables of the blocks before it.
+    for found in re.finditer(r"(?:::|code-block:: c)\n\n((?: +.*\n|\n)+)", page):
+        if not any(quotes(found[1], source) for source in sources):
+            line = page.count("\n", 0, found.start(1)) + 1
+            print(f'#line {line} "api.rst"\n{found[1]}')
+    print("}")
+
+
+main()
