@@ -1,0 +1,79 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
+# pages.sh - the pages about the bare device do what they say.
+# machine: um
+
+t_api_page() {
+	local counter
+	"$TOP/tests/api_page.py" | cc -I"$TOP/uapi" -xc -o "$TMP/page" -
+	host_up demo
+	"$RAFT_TOOLS/example-total_ioctl" demo &
+	counter=$!
+	"$TMP/page" >"$TMP/printed"
+	kill $counter
+	is "$(host_log demo)" "set x = 1 5" "the log"
+	is "$(<"$TMP/printed")" "the total is 5
+execute the commands up to $(</sys/class/raft/demo/applied), then answer the query" "the output"
+}
+t "api.rst: the blocks that quote no example run as printed" t_api_page 1
+
+# typed PROMPT COMMAND: the machines share one kernel and one build folder, so a command for all of
+# them runs once. The module is already built.
+typed() {
+	local i=${1#node}
+	[ "$1" != all ] || i=1
+	[ "$2" != 'make module' ] || set -- "$1" "mkdir build/module; cp $RAFT_KO build/module/raft.ko"
+	(cd "$TMP/tree$i" && lab_in "$i" bash -e -o pipefail -c "$2" </dev/null) || [[ $? = 124 && $2 == timeout* ]]
+}
+
+# section TITLE [N]: types the commands of the Nth example, and compares the output but for numbers.
+section() {
+	local prompt command
+	example Documentation/use/module-alone.rst "$1" "${2:-1}" >"$TMP/shown"
+	: >"$TMP/printed"
+	while read -r prompt command; do
+		typed "$prompt" "$command" >>"$TMP/printed" 2>&1 || fail "$prompt# $command: $(<"$TMP/printed")"
+	done < <(sed -nE 's/^(node[0-9]|all)# /\1 /p' "$TMP/shown")
+	is "$(without_numbers <"$TMP/printed")" "$(sed -E '/^(node[0-9]|all)# /d' "$TMP/shown" | without_numbers)" "the output in '$1'"
+}
+without_numbers() { sed -E 's/(^|index |:)[0-9]+/\1N/'; }
+
+t_module_alone() {
+	local i term
+	mkdir "$TMP"/{build,tree{1,2,3}}
+	for i in 1 2 3; do ln -s "$TOP"/{uapi,examples} "$TMP/build" "$TMP/tree$i"; done
+	raft_unload
+	section "Load the module"
+	section "Start the nodes"
+	section "Propose and read"
+	# The page assumes that node 1 has won the election.
+	[ "$(raft_wait_leader demo 1 2 3)" = 1 ] || ctl 1 transfer demo 1
+	section "Watch an election"
+	term=$(raft_get demo 2 term)
+	section "Watch an election" 2
+	isnt "$(raft_get demo 2 leader)" 1 "the new leader"
+	[ "$(raft_get demo 2 term)" -gt "$term" ] || fail "the term has not grown"
+	klog_has "demo: node [23] has lost its leader: node 1 led in term $term\$"
+	section "Restart a node"
+	refused 1 'in use' rmmod raft
+	section "Stop and unload"
+	[ ! -e /sys/module/raft ] || fail "the module is still loaded"
+	is "$(cd "$TMP/tree1" && echo demo.* position)" "demo.log demo.snap.0 demo.snap.1 position" "the files"
+	is "$(grep -c '::$' "$TOP/Documentation/use/module-alone.rst")" 7 "the examples on the page"
+}
+t "module-alone.rst: three machines without raftctl" t_module_alone
+
+# start_weakened SED-SCRIPT: runs an edited copy of examples/start.c.
+start_weakened() {
+	sed "$1" "$TOP/examples/start.c" | cc -I"$TOP/uapi" -xc -o "$TMP/start" -
+	(cd "$TMP" && ns 1 ./start new 1 10.77.0.1)
+}
+
+t_start_names_field() {
+	refused 1 'Invalid argument' start_weakened '/\.size = sizeof(s),/d'
+	klog_gets 'start refused: size: too small'
+	refused 1 'Invalid argument' start_weakened 's/\.node_id = node/& + 1/'
+	klog_gets 'start refused: node_id: not in members'
+}
+t "api.rst: the kernel log names a forgotten size, and a node that is no member" t_start_names_field 1
