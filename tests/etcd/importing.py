@@ -14,6 +14,8 @@ import tempfile
 import time
 from pathlib import Path
 
+import grpc
+
 from client import Client, b64, put
 from group import Group
 from harness import (Server, Threads, certificate, etcdctl, eventually, expect, expect_in, finish,
@@ -23,7 +25,7 @@ from relay import Relay, held
 PROGRAM, ETCD = map(os.path.abspath, sys.argv[1:3])
 ALL = {"key": b64("\0"), "range_end": b64("\0")}
 CASES = """copy guard refusals interruptions retries changes compactions elections pages
-           security""".split()
+           security alarms""".split()
 UNFINISHED = "an import has not finished"
 
 
@@ -443,6 +445,48 @@ def security():
         with daemons(1) as group:
             ends(start("--cert=root.crt", "--key=root.key", "--user=", url(group[1]), **variables),
                  0, "users and roles are not copied", "a user who is known by a certificate")
+
+
+@contextlib.contextmanager
+def denying(server, method):
+    """Yields the URL of a gRPC proxy that denies one method.  Debian 12's etcd lets every user list
+    the alarms, so the proxy stands in for a server that does not."""
+    class Proxy(grpc.GenericRpcHandler):
+        def service(self, call):
+            def forward(requests, context):
+                if call.method.endswith(method):
+                    context.abort(grpc.StatusCode.PERMISSION_DENIED, "permission denied")
+                return channel.stream_stream(call.method)(requests)
+
+            return grpc.stream_stream_rpc_method_handler(forward)
+
+    with grpc.insecure_channel(url(server), [("grpc.enable_http_proxy", 0)]) as channel:
+        proxy = grpc.server(Threads(), [Proxy()])
+        port = proxy.add_insecure_port("127.0.0.1:0")
+        proxy.start()
+        yield f"127.0.0.1:{port}"
+        proxy.stop(0)
+
+
+def alarms():
+    with etcd() as source:
+        source.put("a", "b")
+        source.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=0xf011)
+        with daemons(1) as group:
+            output = ends(importer(source, group[1]), 0, "Imported 1 key", "a source with NOSPACE")
+            expect("warning" in output, False, "that alarm draws no warning")
+        for member in 0xbad, 0xfedcba9876543210:
+            source.call("maintenance/alarm", action="ACTIVATE", alarm="CORRUPT", memberID=member)
+        with daemons(1) as group:
+            output = ends(importer(source, group[1]), 0, "Imported 1 key", "a source with CORRUPT")
+            expect(sorted(re.findall(r"CORRUPT alarm for member (\w+)", output.split("Copied")[0])),
+                   ["bad", "fedcba9876543210"], "a warning names each member before the copy")
+            expect_in("CORRUPT alarm: check", output, "another one follows the copy")
+            expect(group[1].get("a"), "b", "the group serves the copy")
+        with daemons(1) as group, denying(source, "/Alarm") as proxy:
+            output = ends(start("--endpoints", proxy, url(group[1])), 0, "Imported 1 key",
+                          "a user who may not list the alarms")
+            expect_in("cannot check the source for a CORRUPT alarm", output, "that user is told")
 
 
 def peak_mib(pid):

@@ -71,6 +71,7 @@ struct rpc {
 	const char *method;
 	const struct message *request, *response;
 	bool is_stream;
+	bool is_headerless;	/* some versions of etcd send this response without a header */
 };
 
 /**
@@ -132,6 +133,7 @@ bool source_is_compacted(struct source *s, int64_t revision);
 void source_pin(struct source *s);
 bool source_scan(struct source *s, void (*visit)(const struct list *kvs));
 bool source_has_users(struct source *s);
+bool source_warn_of_corruption(struct source *s);
 
 /* remote.c */
 _Noreturn void remote_fail(const struct remote *r);

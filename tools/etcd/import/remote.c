@@ -63,7 +63,7 @@ static void connect_any(struct remote *r)
 
 static void *attempt(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a)
 {
-	struct header **header;		/* the first field of every response */
+	struct header **header;		/* the first field of the response */
 
 	if (!r->channel.bio) {
 		connect_any(r);
@@ -71,8 +71,8 @@ static void *attempt(struct remote *r, const struct rpc *rpc, const void *reques
 			return NULL;
 	}
 	header = channel_call(&r->channel, rpc, request, a);
-	if (!header)
-		return NULL;
+	if (!header || rpc->is_headerless)
+		return header;
 	if (!*header)
 		errx(1, "%s %s: its response is not etcd's", r->role, r->channel.endpoint->url);
 	r->cluster_id = r->cluster_id ?: (*header)->cluster_id;

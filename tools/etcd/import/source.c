@@ -203,3 +203,33 @@ bool source_has_users(struct source *s)
 	arena_free(&a);
 	return found;
 }
+
+/* --- Alarms --------------------------------------------------------------- */
+
+/*
+ * Warns of each CORRUPT alarm of etcd, and returns whether there is one. An alarm does not end the
+ * import, because the import may be rescuing the keys of a healthy member.
+ */
+bool source_warn_of_corruption(struct source *s)
+{
+	static const struct rpc rpc = {
+		"/etcdserverpb.Maintenance/Alarm", &alarm_message, &alarm_answer_message,
+		.is_headerless = true
+	};
+	struct alarm request = { ALARM_GET, ALARM_CORRUPT };
+	const struct alarm_answer *answer;
+	struct arena a = {};
+	bool found;
+
+	answer = remote_try(s->remote, &rpc, &request, &a);
+	if (!answer)
+		warnx("warning: cannot check the source for a CORRUPT alarm: %s",
+		      s->remote->channel.error);
+	found = answer && answer->alarms.n;
+	for (size_t i = 0; found && i < answer->alarms.n; i++)
+		warnx("warning: the source has a CORRUPT alarm for member %jx: %s",
+		      (uintmax_t)((struct alarm *)answer->alarms.at[i])->member,
+		      "the copy can be wrong unless --endpoints names only healthy members");
+	arena_free(&a);
+	return found;
+}
