@@ -12,6 +12,7 @@ from pathlib import Path
 
 import machines
 import migration
+import way_back
 from harness import eventually, expect, finish, wait_for
 
 CORE = "/api/v1/namespaces/default"
@@ -184,8 +185,8 @@ def move_in():
 
 
 def move_back(names):
-    with migration.etcd():
-        migration.mirror_back()
+    with migration.etcd(*migration.new_etcd_options()) as port:
+        way_back.follow(port)
         apiserver = start_apiserver(ON_ETCD)
         expect({item["metadata"]["name"] for item in api("GET", CONFIGMAPS)["items"]}, names,
                "back on etcd: all objects are there")
