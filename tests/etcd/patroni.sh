@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# patroni.sh solo|um|stock|stuck|vip - tests PostgreSQL under Debian's Patroni on raft-etcd; patroni.py
-# has the scenario. solo keeps the log in memory. um and stock run three nodes of the module on that
-# kernel. stuck runs patroni_stuck.py on simulated time, and vip runs vip_manager.py. TAP on stdout.
+# patroni.sh solo|um|stock|stuck|vip|moving|slip - tests PostgreSQL under Debian's Patroni on raft-etcd;
+# patroni.py has the scenario. solo keeps the log in memory. um and stock run three nodes of the module
+# on that kernel. The others run on simulated time: stuck runs patroni_stuck.py, vip runs
+# vip_manager.py, and moving and slip run patroni_moving.py. TAP on stdout.
 #
 # The packages are only unpacked, because installing them would start servers on the host.
 # machine: um -m 2048 -t 3000
@@ -54,8 +55,8 @@ guest() {
 
 case ${1:-} in
 guest) packages=$PACKAGES guest "${@:2}"; exit ;;
-solo | um | stock | stuck | vip) ;;
-*) die "solo, um, stock, stuck or vip?" ;;
+solo | um | stock | stuck | vip | moving | slip) ;;
+*) die "solo, um, stock, stuck, vip, moving or slip?" ;;
 esac
 cd "$top"
 [ -e "$packages/usr/bin/patroni" ] || fetch
@@ -66,6 +67,12 @@ elif [ "$1" = stuck ]; then
 	tools/lab/boot.sh um-sim -t 300 -e "PACKAGES=$packages" tests/etcd/patroni.sh guest patroni_stuck 1M
 elif [ "$1" = vip ]; then
 	tools/lab/boot.sh um-sim -t 900 -e "PACKAGES=$packages" tests/etcd/patroni.sh guest vip_manager 16M
+elif [[ $1 == @(moving|slip) ]]; then
+	# shellcheck source=tools/bench/etcd.sh
+	. tools/bench/etcd.sh
+	[ "$1" = moving ] || export TEST_SLIP=1
+	tools/lab/boot.sh um-sim -t 900 -e "PACKAGES=$packages" -e "PATH=$PATH:$(unpack_etcd)" \
+		-e GODEBUG=asyncpreemptoff=1 tests/etcd/patroni.sh guest patroni_moving 16M
 else
 	tools/lab/boot.sh "$1" -e "PACKAGES=$packages" tests/etcd/patroni.sh guest patroni 16M
 fi
