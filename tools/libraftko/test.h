@@ -17,6 +17,8 @@
 #define RKO_TEST_ENTRIES	(1 << 22)
 #define RKO_TEST_BYTES		(sizeof(void *) * (64 << 20))
 
+#define RKO_TEST_INCARNATION	1
+
 /* Entries that read() skips, such as no-ops, have record.len 0. */
 struct rko_test_entry {
 	uint64_t hash;		/* hash of the results; 0 until a replica has applied the entry */
@@ -44,6 +46,28 @@ struct rko_test_session {
 	uint64_t id, number, used;
 };
 
+/* The result of a command, as a replica has reported it. */
+struct rko_test_result {
+	size_t len;
+	char data[];
+};
+
+/**
+ * struct rko_test_clients - the part of the group that only clients need
+ * @exist: a client has opened the group.  Until then, no results are kept
+ * @machines: for each node, whether a replica has opened it, and that replica's progress
+ * @results: by log index; they are stored in the group's bytes
+ */
+struct rko_test_clients {
+	bool exist;
+	struct rko_test_machine {
+		bool is_known;
+		uint64_t applied;
+	} machines[RAFTKO_MEMBERS_MAX + 1];
+	struct rko_test_result *results[RKO_TEST_ENTRIES];
+};
+
+/* The compiled tests of released versions rely on this layout, so add fields only at the end. */
 struct rko_test_group {
 	pthread_mutex_t lock;	/* protects all fields */
 	uint32_t n_nodes, leader;
@@ -52,6 +76,7 @@ struct rko_test_group {
 	struct rko_test_session sessions[RAFT_SESSIONS_MAX];
 	struct rko_test_entry *entries[RKO_TEST_ENTRIES];
 	char bytes[RKO_TEST_BYTES];
+	struct rko_test_clients clients;
 };
 
 /* One process's handle of the group. */
@@ -66,6 +91,7 @@ struct raftko_test {
  * @twin: the hidden second replica that raftko_open_test() creates, or NULL
  * @round: the current round of the twin's schedule; see test_twin.c
  * @snapshot_at: index of this round's snapshot
+ * @deadline: when a client's command in flight times out
  */
 struct rko_test_replica {
 	struct raftko_test *test;
@@ -73,8 +99,13 @@ struct rko_test_replica {
 	struct rko_test_node *node;
 	uint64_t cursor, limit;
 	struct raftko *twin;
-	uint64_t round, snapshot_at;
+	uint64_t round, snapshot_at, deadline;
 };
+
+static inline uint32_t rko_test_node_id(const struct rko_test_replica *t)
+{
+	return t->node - t->group->nodes;
+}
 
 static inline bool rko_test_has(const struct rko_test_node *node, enum raftko_test_event fault)
 {
@@ -89,9 +120,22 @@ static inline bool rko_test_is_connected(const struct rko_test_node *node)
 /* test_group.c */
 void rko_test_lock(struct rko_test_group *g);
 struct rko_test_entry *rko_test_append(struct rko_test_group *g, size_t len);
+void rko_test_wake(const struct rko_test_group *g, const struct rko_test_node *node);
 void rko_test_replicate(struct rko_test_group *g);
 int rko_test_copy(int to, int from);
 int rko_test_install(struct rko_test_node *node, int fd, uint64_t index);
+
+/* test_propose.c */
+int rko_test_propose(struct rko_test_replica *t, struct raft_ioc_command *c);
+int rko_test_propose_batch(struct rko_test_replica *t, const struct raft_ioc_propose_batch *batch);
+int rko_test_find_original(const struct rko_test_group *g, struct raft_ioc_propose *call);
+int rko_test_open_session(struct rko_test_replica *t, struct raft_ioc_session *call);
+
+/* test_client.c */
+void rko_test_attach(struct rko_test_replica *t, bool is_client);
+int rko_test_client_propose(struct raftko *r, struct raft_ioc_propose *call);
+int rko_test_applied(struct rko_test_replica *t, const struct raft_ioc_applied *call);
+int rko_test_progress(const struct rko_test_replica *t, struct raft_ioc_progress *call);
 
 /* test_twin.c */
 void rko_twin_turn(struct raftko *r);

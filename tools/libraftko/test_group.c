@@ -39,7 +39,20 @@ struct rko_test_entry *rko_test_append(struct rko_test_group *g, size_t len)
 	return entry;
 }
 
-/* Bring the connected nodes up to date, and wake all replicas. */
+/*
+ * Wake the programs on @node.  A write to the eventfd wakes the replicas.  Clients wait only for
+ * EPOLLOUT, which an eventfd signals when it is read.
+ */
+void rko_test_wake(const struct rko_test_group *g, const struct rko_test_node *node)
+{
+	eventfd_t count;
+
+	eventfd_write(node->event_fd, 1);
+	if (g->clients.exist)
+		eventfd_read(node->event_fd, &count);
+}
+
+/* Bring the connected nodes up to date, and wake all programs. */
 void rko_test_replicate(struct rko_test_group *g)
 {
 	for_each_node(g, node) {
@@ -49,7 +62,7 @@ void rko_test_replicate(struct rko_test_group *g)
 			node->applied = g->last;
 			node->decided = node->serial;
 		}
-		eventfd_write(node->event_fd, 1);
+		rko_test_wake(g, node);
 	}
 }
 

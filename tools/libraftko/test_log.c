@@ -2,7 +2,7 @@
 /*
  * test_log.c - a mock of /dev/raft on a group in memory.
  *
- * It answers the ioctls that the library makes, so a test runs the same loop as a real replica.
+ * It answers the ioctls that the library makes, so a test runs the same loop as a real program.
  */
 #include "test.h"
 
@@ -12,12 +12,6 @@
 #include <sys/stat.h>
 
 #define GROUP_ID	1
-#define INCARNATION	1
-
-static uint32_t node_id(const struct rko_test_replica *t)
-{
-	return t->node - t->group->nodes;
-}
 
 static uint64_t visible(const struct rko_test_replica *t)
 {
@@ -36,8 +30,8 @@ static int get_status(const struct rko_test_replica *t, struct raft_ioc_status *
 		.name = "test",
 		.group_id = GROUP_ID,
 		.history = t->group->history,
-		.node_id = node_id(t),
-		.incarnation = INCARNATION,
+		.node_id = rko_test_node_id(t),
+		.incarnation = RKO_TEST_INCARNATION,
 		.term = t->node->term,
 		.leader = t->node->leader,
 		.first = t->node->snapshot + 1,
@@ -50,87 +44,6 @@ static int get_status(const struct rko_test_replica *t, struct raft_ioc_status *
 		.state = RAFT_STATUS_MEMBER |
 			 (rko_test_has(t->node, RAFTKO_TEST_FULL) ? RAFT_STATUS_FULL : 0),
 	};
-	return 0;
-}
-
-/* Returns false if the command's sequence number is not new, or if its session is closed. */
-static bool session_accepts(struct rko_test_group *g, const struct raft_ioc_command *c)
-{
-	for (struct rko_test_session *s = g->sessions; s < g->sessions + RAFT_SESSIONS_MAX; s++) {
-		bool is_new = c->client_serial > s->number;
-
-		if (s->id != c->client || c->client_serial < s->number)
-			continue;
-		s->number = c->client_serial;
-		s->used = g->last;
-		return is_new;
-	}
-	return false;
-}
-
-static int propose(struct rko_test_replica *t, struct raft_ioc_command *c)
-{
-	struct rko_test_entry *entry;
-
-	if (!t->node->leader)
-		return -EAGAIN;
-	entry = rko_test_has(t->node, RAFTKO_TEST_FULL) ? NULL : rko_test_append(t->group, c->len);
-	if (!entry)
-		return -ENOSPC;
-	c->serial = ++t->node->serial;
-	memcpy(entry->data, (void *)(uintptr_t)c->data, c->len);
-	entry->record.origin = node_id(t);
-	entry->record.incarnation = INCARNATION;
-	entry->record.serial = c->serial;
-	entry->session = (struct raft_record_session){ c->client, c->client_serial };
-	if (!c->client || session_accepts(t->group, c))
-		entry->record.len = c->len;
-	return 0;
-}
-
-static int propose_batch(struct rko_test_replica *t, const struct raft_ioc_propose_batch *batch)
-{
-	struct raft_ioc_command *commands = (void *)(uintptr_t)batch->commands;
-	int error = 0;
-
-	for (uint32_t i = 0; i < batch->n_commands && !error; i++)
-		error = propose(t, &commands[i]);
-	if (commands[0].serial)
-		rko_test_replicate(t->group);
-	return error;
-}
-
-/* Look up a rejected command's original entry. Like a restarted kernel, return no result. */
-static int find_original(const struct rko_test_group *g, struct raft_ioc_propose *call)
-{
-	call->result_state = RAFT_RESULT_NONE;
-	for (call->index = g->last; call->index; call->index--) {
-		const struct rko_test_entry *entry = g->entries[call->index];
-
-		if (entry->record.len && entry->session.client == call->client)
-			break;
-	}
-	for (int i = 0; i < RAFT_SESSIONS_MAX; i++)
-		if (g->sessions[i].id == call->client &&
-		    g->sessions[i].number == call->client_serial)
-			return 0;
-	return -EKEYEXPIRED;
-}
-
-/* Open a session.  If the table is full, evict the least recently used one, as the kernel does. */
-static int open_session(struct rko_test_replica *t, struct raft_ioc_session *call)
-{
-	struct rko_test_group *g = t->group;
-	struct rko_test_session *oldest = g->sessions;
-
-	if (rko_test_has(t->node, RAFTKO_TEST_FULL) || !rko_test_append(g, 0))
-		return -ENOSPC;
-	for (int i = 0; i < RAFT_SESSIONS_MAX; i++)
-		if (g->sessions[i].used < oldest->used)
-			oldest = &g->sessions[i];
-	*oldest = (struct rko_test_session){ .id = g->last, .used = g->last };
-	call->client = g->last;
-	rko_test_replicate(g);
 	return 0;
 }
 
@@ -184,22 +97,26 @@ static int call_locked(struct raftko *r, unsigned long request, void *arg)
 	case RAFT_IOC_STATUS:
 		return get_status(t, arg);
 	case RAFT_IOC_PROPOSE_BATCH:
-		return propose_batch(t, arg);
+		return rko_test_propose_batch(t, arg);
 	case RAFT_IOC_PROPOSE:
-		return has_quorum ? find_original(t->group, arg) : -EINPROGRESS;
+		if (rko_is_client(r))
+			return rko_test_client_propose(r, arg);
+		return has_quorum ? rko_test_find_original(t->group, arg) : -EINPROGRESS;
 	case RAFT_IOC_WAIT:
 		return is_decided(t, arg) ? 0 : -ETIMEDOUT;
 	case RAFT_IOC_READ:
 		job->read.index = t->group->last;
 		return has_quorum || prepares_command(r, arg) ? 0 : -EINPROGRESS;
 	case RAFT_IOC_SESSION:
-		return has_quorum ? open_session(t, arg) : -EINPROGRESS;
+		return has_quorum ? rko_test_open_session(t, arg) : -EINPROGRESS;
 	case RAFT_IOC_SNAPSHOT:
 		return rko_test_install(t->node, job->snapshot.fd, job->snapshot.index);
 	case RAFT_IOC_SNAPSHOT_OPEN:
 		return open_snapshot(t->node, arg);
 	case RAFT_IOC_APPLIED:
-		return 0;
+		return rko_test_applied(t, arg);
+	case RAFT_IOC_PROGRESS:
+		return rko_test_progress(t, arg);
 	default:
 		return -ENOTTY;
 	}
@@ -291,9 +208,8 @@ int raftko_test_open(struct raftko **out, struct raftko_test *t, unsigned int no
 
 	if (error)
 		return error;
-	if (!m || !node || node > t->group->n_nodes)
-		return rko_fail(r, -EINVAL, "a test needs a state machine, and a node from 1 to %u",
-				t->group->n_nodes);
+	if (!node || node > t->group->n_nodes)
+		return rko_fail(r, -EINVAL, "a test needs a node from 1 to %u", t->group->n_nodes);
 	r->test = malloc(sizeof(*r->test));
 	if (!r->test)
 		return rko_fail(r, -ENOMEM, "out of memory");
@@ -301,7 +217,8 @@ int raftko_test_open(struct raftko **out, struct raftko_test *t, unsigned int no
 		t, t->group, &t->group->nodes[node], .cursor = 1, .limit = UINT64_MAX };
 	t->references++;
 	r->log = &test_log;
-	r->features = RAFT_FEATURE_RECORD_SESSIONS;
+	r->features = RAFT_FEATURE_RECORD_SESSIONS | RAFT_FEATURE_PROGRESS;
+	rko_test_attach(r->test, !m);
 	r->dev = fcntl(r->test->node->event_fd, F_DUPFD_CLOEXEC, 0);
 	return rko_start(r);
 }

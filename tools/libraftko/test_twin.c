@@ -28,6 +28,8 @@ int raftko_open_test(struct raftko **out, const struct raftko_machine *m, void *
 	r = *out;
 	if (error)
 		return error;
+	if (!m)
+		return rko_fail(r, -EINVAL, "a test with a twin needs a state machine");
 	if (!twin || twin == state)
 		return rko_fail(r, -EINVAL, "a test needs a second state");
 	/* Without a warn callback a failed snapshot is fatal, and so fails the test. */

@@ -30,7 +30,10 @@ class TestGroup:
         weakref.finalize(self, native.lib.raftko_test_destroy, self._handle)
 
     def node(self, node: int) -> "TestNode":
-        """Takes the place of a group's name.  Open it again to restart a replica."""
+        """Takes the place of a group's name.  Open it again to restart a replica.
+
+        A client gets its results from a replica on the same node.  That replica must run while
+        the client waits: in the same event loop, in another process, or with threaded=True."""
         return TestNode(self, node)
 
     def cut(self, node: int) -> None:
