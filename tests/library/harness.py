@@ -3,10 +3,12 @@
 
 import asyncio
 import contextlib
+import inspect
 import logging
 import os
 import tempfile
 import traceback
+import types
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -31,6 +33,15 @@ def total_with(**methods):
     return type("Changed", (Total,), methods)()
 
 
+def weakened(example, old, new):
+    """Returns a copy of an example's module with one edit, which a test must notice."""
+    source, copy = inspect.getsource(example), types.ModuleType(example.__name__)
+    if source.count(old) != 1:
+        raise LookupError(f"{example.__name__}.py must have {old!r} once")
+    exec(source.replace(old, new), vars(copy))
+    return copy
+
+
 def deferred(save):
     return lambda self, out: lambda: save(self, out)
 
@@ -46,8 +57,8 @@ def begin_snapshot(node):
         node.snapshot(timeout=0)
 
 
-def in_child(work):
-    if not (child := os.fork()):
+def in_child(work, fork=os.fork):
+    if not (child := fork()):
         try:
             work()
             os._exit(0)

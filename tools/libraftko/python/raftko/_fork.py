@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
-"""Telling nodes and sessions that they are now copies in a forked child."""
+"""Telling nodes and sessions that they are now copies in a forked child.
+
+os.fork() runs a hook in the child.  A server that forks in C, such as uWSGI, need not run Python's
+hooks, so each entry point of the package also compares the process id."""
 
 import ctypes
 import mmap
 import os
+import threading
 import weakref
 from typing import Protocol
 
@@ -11,8 +15,8 @@ from ._native import libc
 
 
 class Watcher(Protocol):
-    def _forked(self) -> None:
-        """Runs in the child, while it has only one thread."""
+    def _forked(self, by_hook: bool) -> None:
+        """Runs in the child, before any of its threads uses a watcher."""
 
 
 class Claim:
@@ -27,13 +31,29 @@ class Claim:
 
 
 def watch_forks(watcher: Watcher) -> None:
+    notice_fork()
     _watchers[id(watcher)] = watcher
 
 
-def _after_fork() -> None:
+def notice_fork() -> None:
+    """Call this before using any attribute that _forked() resets."""
+    if os.getpid() != _pid:
+        # The child may have several threads by now.  An inherited lock may be held for ever, so
+        # each process has its own.
+        with _reset_locks.setdefault(os.getpid(), threading.RLock()):
+            if os.getpid() != _pid:
+                _reset(by_hook=False)
+
+
+def _reset(by_hook: bool) -> None:
+    global _pid
     for watcher in list(_watchers.values()):
-        watcher._forked()
+        watcher._forked(by_hook)
+    # Last, because other threads skip the lock as soon as they see this id.
+    _pid = os.getpid()
 
 
 _watchers: "weakref.WeakValueDictionary[int, Watcher]" = weakref.WeakValueDictionary()
-os.register_at_fork(after_in_child=_after_fork)
+_reset_locks: "dict[int, threading.RLock]" = {}
+_pid = os.getpid()
+os.register_at_fork(after_in_child=lambda: _reset(by_hook=True))

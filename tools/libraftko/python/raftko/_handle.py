@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, Union
 
 from . import _native as native
 from ._checks import check_machine, has_commit, require_finished
-from ._fork import watch_forks
+from ._fork import notice_fork, watch_forks
 from ._late import Experience
 from ._native import lib, libc
 from ._reservation import reservations
@@ -37,6 +37,7 @@ REASONS = {
     errno.ENODATA: "the result is not known on this node",
     errno.EEXIST: "the session has applied another command under this number",
 }
+CLIENT_RESULT_MAX = 4096  # RAFT_RESULT_MAX in linux/raft.h
 INHERITED = "this node runs in another process since fork(): open a client in this one"
 # The default of resume.  None means a state on disk that is still empty.
 IN_MEMORY = Position(0, 0, 0, 0)
@@ -197,6 +198,7 @@ class Handle:
         return history.value
 
     def _position(self) -> Position:
+        notice_fork()
         position = native.Position()
         with self._pointer_lock:
             lib.raftko_position(self._handle(), position)
@@ -209,13 +211,14 @@ class Handle:
         return int(max(status.applied, status.snapshot))
 
     def _query(self, function: Any, *args: object, kind: type[OSError] = OSError) -> int:
+        notice_fork()
         with self._pointer_lock:
             return self._check(function(self._handle(), *args), kind)
 
     def _reset_loop(self) -> None:
         """Creates the state of a subclass that a forked child must not share."""
 
-    def _forked(self) -> None:
+    def _forked(self, by_hook: bool) -> None:
         self._pointer_lock = threading.RLock()
         self._in_child, self._processing = self._opened, 0
         self._saving = None
@@ -243,6 +246,7 @@ class Handle:
 
     def _open(self) -> int:
         """Returns the file descriptor to wait for."""
+        notice_fork()
         if self._opened:
             raise RuntimeError("a node runs once: create another one, with an empty state machine")
         out, group, state = byref(self._pointer), self._group, c_void_p(STATE)
@@ -460,6 +464,8 @@ class Handle:
         kinds: dict[int, type[Exception]] = {
             native.DONE_NO_RESULT: NoResult, native.NOT_DONE: NotDone, native.UNKNOWN: Unknown}
         reason = REASONS.get(-reply.error) or os.strerror(-reply.error)
+        if reply.error == -errno.ENODATA and not self._states:
+            reason += f", or exceeds the {CLIENT_RESULT_MAX} bytes that a client can get"
         status = native.Status(sizeof(native.Status))
         if lib.raftko_status(self._pointer, byref(status)) == reply.error:
             reason = self._why()

@@ -16,6 +16,7 @@ from collections.abc import Callable, Coroutine, Iterator
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 
+from ._fork import notice_fork
 from ._handle import Handle, Outcome, Reply, Request, as_bytes, log
 from ._native import FIRST_ATTEMPT, LEASE, NO_RESULT, SAME_COMMAND, lib
 from ._thread import NodeThread
@@ -117,6 +118,7 @@ class Node(Handle):
 
     def _bind(self) -> asyncio.AbstractEventLoop:
         """The node runs in the first event loop that uses it in this process."""
+        notice_fork()
         loop = asyncio.get_running_loop()
         if loop is self._loop:
             return loop
@@ -130,6 +132,7 @@ class Node(Handle):
         return loop
 
     def _end(self) -> None:
+        notice_fork()
         if self._loop:
             self._loop.remove_reader(self._fd)
             self._ended.set()
@@ -231,6 +234,7 @@ class BlockingNode(Handle):
     @contextlib.contextmanager
     def paused(self) -> Iterator[None]:
         """with node.paused(): the state does not change.  Make no request inside the block."""
+        notice_fork()
         with self._exclusive():
             previous, self._pauser = self._pauser, threading.get_ident()
             try:
@@ -263,6 +267,7 @@ class BlockingNode(Handle):
             return self._thread
 
     def _refuse_nested(self) -> None:
+        notice_fork()
         if self._processing == threading.get_ident():
             raise RuntimeError("a state machine or on_leader must not wait for its own node")
         if self._pauser == threading.get_ident():

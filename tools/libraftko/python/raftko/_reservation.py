@@ -28,7 +28,7 @@ class Holder(Protocol):
 
 class Reservations:
     def __init__(self) -> None:
-        self._forked()
+        self._clear()
         watch_forks(self)
 
     def reserve(self, holder: Holder, history: int, id: int) -> bool:
@@ -51,7 +51,10 @@ class Reservations:
             if (holder := self._holder(byte)) and not holder._is_running():
                 self._release(byte, holder)
 
-    def _forked(self) -> None:
+    def _forked(self, by_hook: bool) -> None:
+        self._clear()
+
+    def _clear(self) -> None:
         self._mutex = threading.RLock()
         self._holders: dict[int, weakref.ref[Holder]] = {}
         self._fd = -1

@@ -22,7 +22,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, Generic, TypeVar
 
 from ._checks import require_finished
-from ._fork import Claim, watch_forks
+from ._fork import Claim, notice_fork, watch_forks
 from ._handle import Handle, Request, as_bytes, log
 from ._native import INDEX_ONLY, lib
 from ._node import Attempt, BlockingNode, Node
@@ -94,6 +94,7 @@ class BaseSession(Generic[AnyNode]):
     @property
     def command(self) -> bytes | None:
         """The last command, if it may have been applied."""
+        notice_fork()
         return self._current.command if self._current and self._current.undecided else None
 
     def _resume(self, stored: bytes) -> None:
@@ -138,12 +139,17 @@ class BaseSession(Generic[AnyNode]):
         self._newest = self._current
         self._shared = self._claimed = False
 
-    def _forked(self) -> None:
+    def _forked(self, by_hook: bool) -> None:
         if not self._claim:
             self.id, self._current = 0, None
+        # Released programs go on with a stored session after a fork without hooks.  That is safe,
+        # because the reservation and the floor detect the other copies.
+        keeps_claim = self._claimed and self._guarded and not by_hook
         self._reset_callers()
+        self._claimed = keeps_claim
 
     def _new(self, command: bytes) -> Proposal:
+        notice_fork()
         proposal, caller, newest = Proposal(command), _caller(), self._newest
         if newest and not newest.answered and newest is not self._last.get(caller):
             self._shared = True
@@ -151,6 +157,7 @@ class BaseSession(Generic[AnyNode]):
         return proposal
 
     def _to_retry(self) -> Proposal:
+        notice_fork()
         own, newest = self._last.get(_caller()), self._newest or self._current
         if own and (self._shared or not own.answered or (newest and newest.answered)):
             return own
@@ -272,6 +279,7 @@ class Session(BaseSession[Node]):
 
     async def _complete(self, p: Proposal, *, timeout: float = 30) -> bytes:
         deadline = time.monotonic() + timeout
+        notice_fork()
         if self.nodes[0].running:
             self.nodes[0]._bind()
         lock = self._lock = self._lock or asyncio.Lock()

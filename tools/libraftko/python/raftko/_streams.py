@@ -11,7 +11,6 @@ import os
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from ._fork import watch_forks
 from ._native import libc
 
 WRITE_MAX = 4 << 20
@@ -66,8 +65,8 @@ class Writer(Stream):
 
     def __init__(self, stream: int) -> None:
         self._on_late: Callable[[], None] | None = None
+        self._pid = os.getpid()
         super().__init__(stream)
-        watch_forks(self)
 
     def seal(self, on_late: Callable[[], None]) -> None:
         """The save has ended.  Unlike close(), this lets a late write be noticed."""
@@ -81,11 +80,10 @@ class Writer(Stream):
             self._on_late()
         raise ValueError(TOO_LATE)
 
-    def _forked(self) -> None:
-        """The child's copies of the buffers must not reach the parent's snapshot."""
-        self.error = errno.ECHILD
-
     def _descriptor(self) -> int:
+        # A forked child's copies of the buffers must not reach the parent's snapshot.
+        if os.getpid() != self._pid:
+            self.error = errno.ECHILD
         if self.error:
             raise OSError(self.error, os.strerror(self.error))
         if self._on_late:
