@@ -101,6 +101,7 @@ class Database:
         with (file := self.scratch("load")).open("wb") as out:
             shutil.copyfileobj(source, out)
         with closing(connect(file, isolation_level=None)) as copy:
+            copy.executescript(SCHEMA)  # an older snapshot may lack a table
             copy.execute("UPDATE raft SET position = ?", [bytes(self.node.position())])
             copy.backup(self.db)  # one transaction
         file.unlink()
