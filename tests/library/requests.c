@@ -264,6 +264,23 @@ static void the_twin_finds_mistakes(void)
 	CHECK(with_twin(2) == -ENOTRECOVERABLE);
 }
 
+static void a_client_gets_results_of_up_to_4096_bytes(void)
+{
+	struct raftko *replica = start(1), *client;
+	struct answer fits = {}, too_long = {}, barrier = {};
+
+	CHECK(!raftko_test_open(&client, group, 1, NULL, NULL));
+	propose(client, "long 4096", &fits);
+	propose(client, "long 4097", &too_long);
+	CHECK(!settle(client) && !raftko_barrier(client, REQUEST(record_answer, &barrier)));
+	CHECK(!settle(client) && !fits.calls && !barrier.calls);
+	CHECK(!settle(replica) && !settle(client) && barrier.calls);
+	CHECK(is(&fits.reply, RAFTKO_DONE, 0) && fits.reply.len == 4096);
+	CHECK(!settle(replica) && !settle(client));
+	CHECK(is(&too_long.reply, RAFTKO_DONE_NO_RESULT, -ENODATA));
+	raftko_close(client);
+}
+
 void test_requests(void)
 {
 	RUN(commands_keep_their_order);
@@ -277,6 +294,7 @@ void test_requests(void)
 	RUN(a_snapshot_can_hide_the_outcome_of_an_older_number);
 	RUN(old_numbers_and_closed_sessions_are_refused);
 	RUN(a_long_result_is_whole_or_absent);
+	RUN(a_client_gets_results_of_up_to_4096_bytes);
 	RUN(failure_and_close_end_all_requests);
 	RUN(misuse_is_refused);
 	RUN(the_twin_finds_mistakes);
