@@ -4,7 +4,7 @@
  *
  * Only one thread at a time may use a struct raftko: a concurrent call returns -EBUSY.  A replica
  * is bound to the first process that runs it; others get -ECHILD.  A client also works after
- * fork().
+ * fork(), but each child must open its own session.
  *
  * All callbacks run inside raftko_process().  They may make requests, but must not wait or call
  * raftko_close().  Errors are negative errnos, and raftko_why() explains them.  The library never
@@ -149,9 +149,9 @@ struct raftko_machine {
 
 /*
  * Opens a replica of the state machine @m, whose @state must be empty.  If @m is NULL, opens a
- * client of the state machine that runs on this node.  Prefer to name the @group: NULL works only
- * while exactly one group is running.  Even after an error, pass *@r to raftko_why() and
- * raftko_close().
+ * client of the state machine that runs on this node, which gets results of up to 4096 bytes.
+ * Prefer to name the @group: NULL works only while exactly one group is running.  Even after an
+ * error, pass *@r to raftko_why() and raftko_close().
  */
 int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state);
 /* Ends the unfinished requests.  A snapshot that the kernel is storing is completed first. */
@@ -294,7 +294,8 @@ int raftko_resume(struct raftko *r, const struct raftko_position *position);
 /*
  * Opens a single node whose log is in memory.  @twin is a second empty state, for a hidden replica
  * that checks the state machine.  That replica skips some commands, loads a snapshot of @state
- * instead, and must then give the same results.
+ * instead, and must then give the same results.  It has no handle for raftko_position(), so its
+ * callbacks must take the position from the commit callback.
  */
 int raftko_open_test(struct raftko **r, const struct raftko_machine *m, void *state, void *twin);
 
@@ -312,7 +313,8 @@ enum raftko_test_event {
 int raftko_test_create(struct raftko_test **t, unsigned int nodes);
 /*
  * Like raftko_open(), but on @node of the test group.  Node ids start at 1.  The library checks
- * that all replicas give the same results.
+ * that all replicas give the same results.  A client needs a replica on its node that runs while
+ * the client waits.
  */
 int raftko_test_open(struct raftko **r, struct raftko_test *t, unsigned int node,
 		     const struct raftko_machine *m, void *state);
