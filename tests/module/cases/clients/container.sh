@@ -137,30 +137,26 @@ t_container_read_only() {
 }
 t "on a read-only root, snapshots and backups use /dev/shm, but only as the last choice" t_container_read_only 1
 
-worker_inside() { RAFT_TOOLS=$TOP/tests/module/progs confined /dev/raft worker.py "$1" "$TMP"; }
-
-# worker_holds RECIPE TICKET: a worker on the host takes TICKET, and keeps working on it.
-worker_holds() {
-	"$TOP/tests/module/progs/worker.py" "$1" "$TMP" hold >"$TMP/held" &
-	until_true grep -x "$2" "$TMP/held"
+worker_inside() { RAFT_TOOLS=$TOP/examples confined /dev/raft worker.py "$TMP/worker" w a; }
+handled() {
+	/usr/bin/python3 -c 'import sqlite3, sys
+for row in sqlite3.connect(sys.argv[1]).execute("SELECT ticket FROM handled ORDER BY rowid"): print(*row)' "$TMP/worker/worker.db"
 }
+has_handled() { [ "$(handled | wc -l)" -ge "$1" ]; }
 
 t_container_workers() {
-	local recipe unlocked
-	recipe=$(sed -n '/^   with open(folder/,/^$/ { s/^   //; s/b"front"/b"1"/; p }' "$TOP/Documentation/use/state-machine.rst")
-	unlocked=$(grep -v flock <<<"$recipe")
 	use_python_package
 	host_up a
-	"$RAFT_TOOLS/example-total" a &
-	worker_holds "$recipe" 1
-	refused 1 BlockingIOError worker_inside "$recipe"
+	"$TOP/examples/desk.py" "$TMP/desk" a &
+	"$TOP/examples/worker.py" "$TMP/worker" w a &
+	sleep 10
+	until_true has_handled 1
+	refused 1 'another worker uses' worker_inside
 	kill -KILL $!
 	wait $! || :
-	is "$(worker_inside "$recipe")" 1 "the crashed worker's ticket"
-	is "$(worker_inside "$recipe")" 2 "the next ticket"
-
-	worker_holds "$unlocked" 3
-	refused 1 RuntimeError "$TOP/tests/module/progs/worker.py" "$unlocked" "$TMP"
-	is "$(worker_inside "$unlocked")" 3 "the ticket of a container without the lock"
+	worker_inside &
+	sleep 30
+	until_true has_handled 20
+	is "$(handled | head -n 20 | cut -d/ -f1 | xargs)" "$(seq 20 | xargs)" "the tickets"
 }
-t "by the manual's recipe, two containers with one stored session never work on the same ticket" t_container_workers 2
+t "examples/worker.py: a second container is refused, and continues once the first has crashed" t_container_workers 2
