@@ -1,0 +1,39 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""manual_test.py - the Python code in the manual, whose pages run.sh puts beside this file."""
+
+import re
+import textwrap
+from pathlib import Path
+
+from harness import main
+
+HERE = Path(__file__).resolve().parent
+
+
+def blocks(text):
+    """The code blocks.  Those of shell commands are indented further, and are left out."""
+    return list(map(textwrap.dedent, re.findall(r"::\n\n(   \S.*\n(?:   .*\n|\n)*)", text)))
+
+
+def test_the_tests_of_the_tutorial_pass():
+    page = (HERE / "state-machine.rst").read_text()
+    server, *_ = blocks(page[page.index("\nA server in Python\n"):])
+    tests = blocks(page[page.index("\nTest it without the module\n"):])
+    assert len(tests) == 3
+    for test in tests:
+        exec(server + test, {"__name__": "tutorial"})
+
+
+def test_the_recipes_quote_the_examples():
+    def words(code):
+        return " ".join(code.split())
+
+    page = (HERE / "recipes.rst").read_text()
+    examples = [words((HERE / name).read_text()) for name in re.findall(r"/(\w+\.py)", page)]
+    unquoted = [code for code in blocks(page) if not any(words(code) in e for e in examples)]
+    assert len(blocks(page)) > 5 and len(unquoted) == 1, unquoted
+    assert unquoted[0].startswith("def save(")
+
+
+main(globals())
