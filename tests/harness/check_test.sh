@@ -17,6 +17,8 @@ listed() { local step; for step; do [[ $step == --* ]] || grep -q "^${step%:*} "
 # shellcheck disable=SC2046
 accepts "the checklists name steps that exist" listed $(checklists | grep -oP '``tests/check.sh \K[^`]+')
 defined() { local step; for step; do grep -q "^${step//-/_}()" tests/steps.sh; done; }
+parallel_steps() { awk '/^[a-z]/ && $3 == "shared" { print $1 }' tests/runner/steps.txt; }
+accepts "the benchmarks start first" test "$(parallel_steps | head -n 3 | xargs)" = "count latency crowd"
 # shellcheck disable=SC2046
 accepts "each step has a function" defined $(grep -o '^[a-z][^ ]*' tests/runner/steps.txt)
 
@@ -65,6 +67,10 @@ rejects "a test lacks a privilege under .ci/run" 'may not be skipped, .* root' b
 rejects "make check has not tested the module" 'not tested. make check-host' check --smoke
 steps 'echo "ok - $1"; [ "$1" != smoke_cases ]'
 rejects "only make check fails under .ci/run" '^8 passed, 1 failed' bash .ci/run
+
+steps 'echo "ok - $1"; echo "vm.sh: QEMU was killed; it starts once more"'
+accepts "a step passes at the second boot" check unit
+says '^unit had to boot a guest again'
 
 steps :
 rejects "a step that says nothing" 'unit reported no test' check unit
@@ -117,6 +123,7 @@ all='models some/one some/other unit'
 echo 'exit 1' >build/extra
 accepts "the full tier with a failure" ran "$all" --full
 says '^4 passed, 1 failed'
+says '^ +[0-9]+ s  cases-vm:some/one$'
 echo 'echo "ok - $1 # SKIP missing spin"; exit' >build/extra
 accepts "a second call runs only the failed part" ran models --full
 says '^models failed in an earlier call'
