@@ -1,10 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # hold.sh - `make hold`: finds the shortest heartbeat interval at which a leader survives on a
-# stressed machine. Compares raft.ko, libraft and etcd on Debian's stock kernel with two CPUs.
+# stressed machine. Compares raft.ko with Debian 13's libraft and etcd, on Debian's stock kernel
+# with two CPUs. The host must be idle.
 #
 #   OUT=build/hold    hold.json, hold.rst
-#   SHORT=1           as in Documentation/performance.rst, about seven minutes
+#   SHORT=1           as in Documentation/performance.rst, about half an hour
 #   SYSTEMS="ko libraft-rt etcd-rt libraft etcd"   -rt: real-time (ksoftirqd too), memory locked
 #   STORAGES="disk mem nvme stable"  STRESS="none busy fifo1 fifo50 leader50
 #   memory leadermem io leaderio flood fork"  HEARTBEATS="100 50 20 10 5 2 1"  in ms  SECONDS_EACH=5  TRIES=3
@@ -21,12 +22,10 @@ set -eu
 . "$(dirname "$0")/../lab/lib.sh"
 top=$(cd "$LAB/../.." && pwd)
 cd "$top"
-# shellcheck source=tools/bench/etcd.sh
-. tools/bench/etcd.sh
 
 OUT=${OUT:-build/hold}
 if [ -n "${SHORT:-}" ]; then
-	: "${STORAGES:=nvme}" "${STRESS:=leader50 memory}" "${HEARTBEATS:=100}" "${TRIES:=2}" "${PARTS:=hold}"
+	: "${STORAGES:=nvme}" "${STRESS:=leader50 memory}" "${HEARTBEATS:=100}" "${TRIES:=10}" "${PARTS:=hold}"
 fi
 : "${KERNEL:=stock}"
 [ "$KERNEL" != um ] || SYSTEMS=ko
@@ -66,11 +65,11 @@ machine() { # machine SYSTEM STORAGE STRESS
 measure() {
 	local system storage stress ko etcd
 	tools/lab/deps.sh build vm bench
-	make -s build/raftctl build/raft-bench bench-peers
+	make -s build/{raftctl,raft-bench,bench-libraft-trixie} bench-peers
 	ko=${KO:-$(tools/lab/module.sh "$KERNEL" | tail -n 1)}
 	boot=(tools/lab/vm.sh -smp 2 -m 1024)
 	[ "$KERNEL" != um ] || boot=(tools/lab/um.sh -m 512)
-	etcd=$(unpack_etcd)
+	etcd=$(tools/bench/peers.sh)/bin
 	env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "BENCH_ETCD=$etcd" -e "HOLD_HEARTBEATS=$HEARTBEATS"
 		-e "HOLD_SECONDS=$SECONDS_EACH" -e "HOLD_TRIES=$TRIES" -e "HOLD_CHECK=$CHECK")
 	[ -n "${ADD:-}" ] || : >"$OUT/runs.jsonl"

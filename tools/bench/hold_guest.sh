@@ -6,7 +6,7 @@
 #
 #   hold     for each heartbeat h of $HOLD_HEARTBEATS, longest first, with timeouts of 5 h to
 #            10 h: 10 proposals a second, the stress for $HOLD_SECONDS; held if no node has
-#            a new term. Stops at the first h that fails $HOLD_TRIES times.
+#            a new term. Each h gets $HOLD_TRIES tries. Stops at the first h that fails them all.
 #   checks   raft.ko only, with heartbeats of $HOLD_CHECK ms, under stress: stops the leader;
 #            then, in a new group, hangs the leader's disk (except with storage mem)
 #
@@ -14,7 +14,7 @@
 # because they represent the outside world.
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
-RAFT_DIR=/lab/none RAFT_PATIENCE=20 LEADER_LIMIT=20 KO_LOG=16M NODE_GROUPS=1
+RAFT_DIR=/lab/none RAFT_PATIENCE=20 LEADER_LIMIT=20 KO_LOG=16M NODE_GROUPS=1 BENCH_LIBRAFT=bench-libraft-trixie
 export RAFT_DIR
 # shellcheck source=tools/lab/netns.sh
 . "$TOP/tools/lab/netns.sh"
@@ -116,12 +116,13 @@ try() {
 }
 
 hold() {
-	local h n
+	local h n held
 	for h in $HOLD_HEARTBEATS; do
+		held=''
 		for ((n = 1; n <= HOLD_TRIES; n++)); do
-			! try "$h" "$n" || break
+			! try "$h" "$n" || held=1
 		done
-		[ "$n" -le "$HOLD_TRIES" ] || break
+		[ -n "$held" ] || break
 	done
 }
 

@@ -54,6 +54,24 @@ def smallest_text(cell):
     return f"> {max(cell)}" if best is None else str(best)
 
 
+def lost_text(tries):
+    """A try that had no leader before the stress says nothing about the stress."""
+    valid = [r for r in tries if "cannot" not in r]
+    text = f"{sum(not held(r) for r in valid)} of {len(valid)}"
+    return text if len(valid) == len(tries) else f"{text} ({len(tries) - len(valid)} did not start)"
+
+
+def lost_rows(found):
+    for storage, stress in keys(found):
+        row = [found.get((storage, stress, system), {}) for system in SYSTEMS]
+        for h in sorted({h for cell in row for h in cell}, reverse=True):
+            yield [storage, stress, h, *(lost_text(cell[h]) if h in cell else "-" for cell in row)]
+
+
+def lost_table(found):
+    return table(["log", "stress", "heartbeat"] + SYSTEMS, list(lost_rows(found)))
+
+
 def keys(found):
     for storage in STORAGES:
         for stress in STRESS:
@@ -91,7 +109,9 @@ def write_rst(path, runs):
     with open(path, "w", encoding="utf-8") as f:
         f.write(".. SPDX-License-Identifier: GPL-2.0\n\n===============\nLeadership hold\n===============\n\n"
                 "Made by ``make hold``. All times are in ms.\n")
-        f.write(title("Shortest heartbeat with which the leader stayed"))
+        f.write(title("Tries in which the leader was lost"))
+        f.write(lost_table(found))
+        f.write(title("Shortest heartbeat with which the leader stayed in some try"))
         f.write(table(["log", "stress"] + SYSTEMS,
                       [[a, b] + [smallest_text(found.get((a, b, s))) for s in SYSTEMS] for a, b in keys(found)]))
         f.write(title("raft.ko: gaps between messages of the leader at its followers"))
@@ -120,6 +140,8 @@ def main():
     for storage, stress in keys(found):
         print(f"{storage}, {stress}: " + ", ".join(
             f"{s} {smallest_text(found.get((storage, stress, s)))}" for s in SYSTEMS))
+    print("Tries in which the leader was lost:")
+    print(lost_table(found))
 
 
 main()
