@@ -28,7 +28,7 @@ parts_of() {
 	*:mutants) echo simulator unit paper "$(by_tier '' '' random)" ;;
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
-	*:first-run) by_tier foreign foreign 'foreign bare' ;;
+	*:first-run) by_tier foreign foreign 'foreign bare busybox' ;;
 	*:containers) echo service podman ;;
 	*:server) echo packages image install upgrade kernel source ;;
 	*:ports) echo gcc15 clang musl python39 ;;
