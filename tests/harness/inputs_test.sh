@@ -54,6 +54,7 @@ cases tests/released/interface.sh -
 docs tests/etcd/machines.py etcd-nodes
 docs tests/etcd/operations.py etcd
 docs tests/module/suites/containers.sh containers
+docs tests/module/suites/keepalived-guest.sh keepalived
 docs tests/module/suites/languages.sh languages
 docs tests/module/suites/nginx-guest.sh nginx
 docs tests/module/suites/readme.sh readme

@@ -29,10 +29,11 @@ parts_of() {
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
 	*:first-run) by_tier foreign foreign 'foreign bare busybox' ;;
+	*:keepalived) echo switch_over gateway ;;
 	*:containers) echo service podman ;;
 	*:server) echo packages image install upgrade kernel source ;;
 	*:ports) echo gcc15 clang musl python39 ;;
-	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp ;;
+	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp "$(by_tier '' '' 'patroni_moving patroni_slip')" ;;
 	*:etcd-clients) echo etcd3gw tooz vip-manager ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;
 	quick:cases-sim) tests/module/plan.py files quick sim | cut -d/ -f1 | uniq ;;
