@@ -44,13 +44,9 @@ make_room() {
 	for i in 1 2 3; do ctl $i snapshot $GROUP --empty --index "$copied" &>/dev/null || :; done
 }
 
-# Other clients get the ids of the lost sessions, and use their first serial.
+# The writers are frozen, so that none of their commands is taken for the backup's.
 before_restore() { copy_commands; signal STOP 1 2 3; }
-after_restore() {
-	copied=$(ctl 1 read)
-	ns 1 "$RAFT_TOOLS/module-sessions" 200 '#'
-	signal CONT 1 2 3
-}
+after_restore() { copied=$(ctl 1 read); signal CONT 1 2 3; }
 
 judge() {
 	finish opener proposer

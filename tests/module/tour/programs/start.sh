@@ -22,7 +22,12 @@ create_group() { local i; for i in 1 2 3; do start_node $i; done; }
 
 back_up() { :; }
 drop_node() { stop_node "$1"; wipe_node "$1"; }
-restore_group() { create_group; after_restore; }
+# Other clients get the ids of the lost sessions, and use their first serial.
+restore_group() {
+	create_group
+	ns 1 "$RAFT_TOOLS/module-sessions" 200 '#'
+	after_restore
+}
 
 # once.c must compare the history, because the new group gives out its session's id again.
 variant_ignores_history() {
