@@ -259,7 +259,7 @@ void import_run(struct remote *from, struct remote *to)
 	if (has_users && !to->channel.token)
 		warnx("users and roles are not copied: see --password-file in raft-etcd(8)");
 	if (is_suspect)
-		warnx("warning: the source has a CORRUPT alarm: check the keys before you use them");
+		warnx("warning: the source has a CORRUPT alarm: check the keys before using them");
 }
 
 void import_cancel(struct remote *to)
