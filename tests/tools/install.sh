@@ -19,6 +19,8 @@ for program in $(sed -nE 's/^Exec[A-Za-z]+=(\/[^ ]+).*/\1/p' "$units"/raft*.serv
 done
 is "$(cd "$stage/usr/share/doc" && find . -path '*/examples/*' -perm -111 -printf '%f\n' | sort | xargs)" \
 	"$(cd "$top/examples" && grep -l '^#!' -- *.py | sort | xargs)" "the installed scripts among the examples are executable"
+is "$(cd "$stage/usr/share/doc" && find . -path '*/examples/*' -printf '%f\n' | sort -u | xargs)" \
+	"$(cd "$top/examples" && printf '%s\n' README *.c *.py | sort | xargs)" "all examples are installed, with their README"
 
 # uninstall FILE...: runs make uninstall on a machine that has the module of make install, and FILEs.
 uninstall() {

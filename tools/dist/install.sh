@@ -66,7 +66,7 @@ library() {
 manual() {
 	local file mode
 	put 644 Documentation/use/state-machine.rst "$PREFIX/share/doc/$1/"
-	for file in "${@:2}"; do
+	for file in examples/README "${@:2}"; do
 		if [ "$(head -c 2 "$file")" = '#!' ]; then mode=755; else mode=644; fi
 		put $mode "$file" "$PREFIX/share/doc/$1/examples/"
 	done
