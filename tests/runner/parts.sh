@@ -24,6 +24,7 @@ parts_of() {
 	*:upgrade) by_tier "${RELEASES[0]} ${RELEASES[-1]}" "${RELEASES[*]}" ;;
 	*:old-tests) echo "${RELEASES[*]}" ;;
 	*:build) by_tier '6.1 separate' '6.1 separate 6.12 newest oldest' ;;
+	*:tour) basename -s .sh tests/module/tour/programs/*.sh; by_tier '' variants ;;
 	*:drill) by_tier 1-2 '1-8 9-16 17-24 25-32' 1-200 ;;
 	*:mutants) echo simulator unit paper "$(by_tier '' '' random)" ;;
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
