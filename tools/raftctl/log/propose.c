@@ -111,7 +111,7 @@ static int answer_print(const struct propose_args *args,
 		return CTL_OK;
 	ctl_warn(r->result_state == RAFT_RESULT_LATE ?
 		 "committed at index %llu, but no result came: is there a state machine?" :
-		 "committed at index %llu, but there is no result of it here",
+		 "committed at index %llu, but there is no result of it here, or it exceeds 4096 bytes",
 		 (unsigned long long)r->index);
 	return CTL_TIMEOUT;
 }
