@@ -48,7 +48,8 @@ WHOLE_MACHINE = {
     "boots a systemd of its own": r"\bsystemd_boot\b",
     "needs the lab's disk": r"\bNVME\b",
 }
-OPTIONAL_PROGRAMS = "raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs".split()
+OPTIONAL_PROGRAMS = ("raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs gunicorn "
+                     "uwsgi").split()
 DECLARATION = re.compile(r'(?m)^(?:\w+=.* )?(t|realtime|long) ".*" (t_\w+).*')
 FUNCTION = re.compile(r"(?ms)^(\w+)\(\) ([{(] [^\n]*[})]$|.*?^[})])")
 
