@@ -65,7 +65,7 @@ library() {
 # manual PACKAGE EXAMPLE...: install or uninstall the state machine guide and the examples.
 manual() {
 	local file mode
-	put 644 Documentation/use/state-machine.rst "$PREFIX/share/doc/$1/"
+	for file in Documentation/use/{state-machine,recipes}.rst; do put 644 "$file" "$PREFIX/share/doc/$1/"; done
 	for file in examples/README "${@:2}"; do
 		if [ "$(head -c 2 "$file")" = '#!' ]; then mode=755; else mode=644; fi
 		put $mode "$file" "$PREFIX/share/doc/$1/examples/"
