@@ -13,6 +13,7 @@ action=$1 dist=tools/dist units=$PREFIX/lib/systemd/system
 # remove FILE: delete FILE, unless a Debian package owns it.
 remove() {
 	local owner
+	[[ -e $1 || -L $1 ]] || return 0
 	if owner=$(dpkg-query -S "$1" 2>/dev/null || dpkg-query -S "${1#/usr}" 2>/dev/null); then
 		echo "kept '$1': it belongs to the package ${owner%%:*}"
 	else
