@@ -25,6 +25,13 @@
 #define OVER_LIMIT_MAX	48
 #define OVER_LIMIT_MS	2000
 #define ACCEPT_BATCH	16
+/* The interval of TCP keep-alives, as in etcd. It keeps firewalls from forgetting a quiet watch. */
+#define KEEPALIVE_S	30
+/*
+ * Linux's maximum, which closes a silent connection after an hour. A client that was only cut off
+ * does not learn of that close, so its watch would end without an error.
+ */
+#define KEEPALIVE_PROBES	127
 
 struct listener {
 	struct event_source socket;
@@ -167,11 +174,9 @@ static void file_limit_raise(void)
 		server_count.files_max - FILES_RESERVED : server_count.files_max / 2;
 }
 
-static bool option_enable(int fd, int level, int name)
+static bool option_set(int fd, int level, int name, int value)
 {
-	const int one = 1;
-
-	return !setsockopt(fd, level, name, &one, sizeof(one));
+	return !setsockopt(fd, level, name, &value, sizeof(value));
 }
 
 static in_port_t port_of(const struct listener *l)
@@ -198,18 +203,19 @@ static bool needs_v6only(const struct listener *v6)
 	return false;
 }
 
-/*
- * Connections inherit these socket options.  Keep-alives detect a client whose machine has crashed.
- */
+/* Connections inherit these socket options. */
 static bool listener_bind(struct listener *l)
 {
 	int fd = socket(l->address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	l->socket.fd = fd;
-	return fd >= 0 && option_enable(fd, SOL_SOCKET, SO_REUSEADDR) &&
-	       option_enable(fd, SOL_SOCKET, SO_KEEPALIVE) &&
-	       option_enable(fd, IPPROTO_TCP, TCP_NODELAY) &&
-	       (!needs_v6only(l) || option_enable(fd, IPPROTO_IPV6, IPV6_V6ONLY)) &&
+	return fd >= 0 && option_set(fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+	       option_set(fd, SOL_SOCKET, SO_KEEPALIVE, 1) &&
+	       option_set(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S) &&
+	       option_set(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S) &&
+	       option_set(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES) &&
+	       option_set(fd, IPPROTO_TCP, TCP_NODELAY, 1) &&
+	       (!needs_v6only(l) || option_set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1)) &&
 	       !bind(fd, l->address->ai_addr, l->address->ai_addrlen);
 }
 
