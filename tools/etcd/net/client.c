@@ -21,8 +21,8 @@
 
 #define READ_SIZE		65536
 #define PIPELINED_MAX		(BODY_MAX + 2 * READ_SIZE)
-#define BACKLOG_UNARY		(16 << 20)
-#define BACKLOG_STREAMING	(64 << 20)
+#define UNARY_MAX		(16 << 20)
+#define STREAMING_MAX		(64 << 20)
 #define OVERFLOW_MAX		(64 << 20)
 #define BUFFERED_MAX		(256 << 20)
 /*
@@ -105,31 +105,36 @@ void stream_wake(struct stream *s)
 
 static struct backlog *backlog_of(const struct stream *s)
 {
-	return &s->client->backlog[s->route && s->route->has_many];
+	if (s->route && s->route->has_many)
+		return &s->client->backlog[BACKLOG_STREAMING];
+	return &s->client->backlog[s->is_bulk ? BACKLOG_BULK : BACKLOG_UNARY];
 }
 
 static bool backlog_is_full(const struct client *c, const struct backlog *b)
 {
 	if (c->by && c->by->is_serial)
 		return buffer_len(&c->out) >= OUT_ENOUGH;
-	return b->bytes >= (b == c->backlog ? BACKLOG_UNARY : BACKLOG_STREAMING);
-}
-
-static struct stream *backlog_resumable(const struct client *c, const struct backlog *b)
-{
-	return exhausted_since || backlog_is_full(c, b) ? NULL : TAILQ_FIRST(&b->blocked);
+	return b->bytes >= (b == &c->backlog[BACKLOG_STREAMING] ? STREAMING_MAX : UNARY_MAX);
 }
 
 static struct stream *client_resumable(const struct client *c)
 {
-	return backlog_resumable(c, &c->backlog[0]) ?: backlog_resumable(c, &c->backlog[1]);
+	for (const struct backlog *b = c->backlog; b < c->backlog + BACKLOG_KINDS; b++)
+		if (!TAILQ_EMPTY(&b->blocked) && !exhausted_since && !backlog_is_full(c, b))
+			return TAILQ_FIRST(&b->blocked);
+	return NULL;
+}
+
+static size_t client_unary_bytes(const struct client *c)
+{
+	return c->backlog[BACKLOG_UNARY].bytes + c->backlog[BACKLOG_BULK].bytes;
 }
 
 /* Recomputes how many bytes @c contributes to the total that is buffered for all clients. */
 static void client_charge(struct client *c)
 {
 	size_t bytes = buffer_len(&c->in) + c->partial + buffer_len(&c->out) +
-		       c->backlog[0].bytes + c->backlog[1].bytes;
+		       client_unary_bytes(c) + c->backlog[BACKLOG_STREAMING].bytes;
 
 	server_count.buffered -= c->charged;
 	c->charged = c->dead ? 0 : bytes < CHARGE_MAX ? bytes : CHARGE_MAX;
@@ -159,7 +164,11 @@ void stream_backlog_add(struct stream *s, size_t len)
 {
 	struct backlog *b = backlog_of(s);
 
-	b->overflow = backlog_is_full(s->client, b) ? b->overflow + len : 0;
+	/*
+	 * A read begins only without congestion. The backlog may fill while a child process builds
+	 * the response, but that is not the client's fault, and there are few such processes.
+	 */
+	b->overflow = !s->is_bulk && backlog_is_full(s->client, b) ? b->overflow + len : 0;
 	b->bytes += len;
 	if (b->overflow > OVERFLOW_MAX)
 		client_abort(s->client, "it sends requests, but does not read the responses");
@@ -277,7 +286,7 @@ static void client_flush(struct client *c)
 	 * Keep reading while unary responses are queued, even if too many requests are pending. The
 	 * responses cannot be sent until the client's HTTP/2 window updates have been read.
 	 */
-	bool reads = c->waiting < WAITING_MAX || c->backlog[0].bytes;
+	bool reads = c->waiting < WAITING_MAX || client_unary_bytes(c);
 
 	if (buffer_len(&c->out))
 		client_write(c);
@@ -306,8 +315,8 @@ struct client *client_new(int fd)
 	c->socket = (struct event_source){ .fd = fd, .ready = client_ready };
 	TAILQ_INIT(&c->streams);
 	TAILQ_INIT(&c->woken);
-	TAILQ_INIT(&c->backlog[0].blocked);
-	TAILQ_INIT(&c->backlog[1].blocked);
+	for (int kind = 0; kind < BACKLOG_KINDS; kind++)
+		TAILQ_INIT(&c->backlog[kind].blocked);
 	TAILQ_INSERT_TAIL(&clients, c, next);
 	event_watch(&c->socket, EPOLLHUP | EPOLLIN);
 	server_count.connections++;

@@ -141,6 +141,17 @@ struct http_head {
 	bool is_post, is_head, has_origin, needs_leader;
 };
 
+/*
+ * A connection limits these kinds of unsent response separately. So unread watch events block no
+ * read, and an unread list blocks no small read.
+ */
+enum backlog_kind {
+	BACKLOG_UNARY,		/* of writes and small reads */
+	BACKLOG_BULK,		/* of reads with many keys or bytes */
+	BACKLOG_STREAMING,
+	BACKLOG_KINDS,
+};
+
 /**
  * struct backlog - responses that wait for HTTP/2 flow control
  * @bytes: total size of the @body buffers of the streams
@@ -160,8 +171,7 @@ struct backlog {
  * @by: the protocol; NULL until it is detected
  * @session: the protocol's state
  * @woken: streams that need a call of stream_turn()
- * @backlog: unsent responses of unary calls [0] and of streaming calls [1]. They are counted
- *	separately, so that unread watch events do not block reads
+ * @backlog: unsent responses, by their kind
  * @waiting: bytes of requests that wait for the log
  * @partial: bytes of incomplete requests
  * @charged: bytes that it contributes to server_count.buffered
@@ -186,7 +196,7 @@ struct client {
 	void *session;
 	struct buffer in, out;
 	struct stream_list streams, woken;
-	struct backlog backlog[2];
+	struct backlog backlog[BACKLOG_KINDS];
 	size_t waiting, partial, charged;
 	int64_t active_at, deadline;
 	bool metrics_only, over_limit, closing, lingering, dead, scheduled, touched;
@@ -209,6 +219,7 @@ struct client {
  * @is_whole: the client has sent its last request
  * @ended: the server has sent its status
  * @needs_leader: the client has asked for NEED_LEADER
+ * @is_bulk: its response counts as BACKLOG_BULK. Set this only while @body is empty
  * @memory: is freed with the stream
  * @id: this field and the following ones belong to grpc.c
  */
@@ -226,7 +237,7 @@ struct stream {
 	int64_t until;
 	struct method *method;
 	uint64_t started_ns;
-	bool begun, is_whole, ended, needs_leader;
+	bool begun, is_whole, ended, needs_leader, is_bulk;
 	struct arena memory;
 
 	int32_t id;

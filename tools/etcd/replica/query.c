@@ -148,6 +148,29 @@ void query_respond(struct call *c, struct response r)
 	call_respond(c, r);
 }
 
+/*
+ * Returns whether the client has room for the response, and otherwise queues @c to run again later.
+ * @is_bulk says that the read has turned out to have many keys or bytes.
+ */
+static bool query_admit(struct call *c, bool is_bulk)
+{
+	c->stream->is_bulk |= is_bulk;
+	if (!stream_congested(c->stream))
+		return true;
+	call_move(c, &congested);
+	return false;
+}
+
+static void query_respond_large(struct call *c, struct response r)
+{
+	if (!query_admit(c, true))
+		return;
+	if (idle_worker())
+		query_respond(c, r);
+	else
+		call_move(c, &need_worker);
+}
+
 static void query_run(struct call *c, int64_t cost)
 {
 	struct response r;
@@ -156,8 +179,8 @@ static void query_run(struct call *c, int64_t cost)
 		return;
 	etcd.budget -= cost;
 	r = c->query->run(c);
-	if (is_large(r) && !idle_worker())
-		call_move(c, &need_worker);
+	if (is_large(r))
+		query_respond_large(c, r);
 	else
 		query_respond(c, r);
 }
@@ -178,11 +201,11 @@ static void query_schedule(struct call *c, const struct outcome *o)
 		stream_end(c->stream, &import_unfinished);
 		return;
 	}
-	if (stream_congested(c->stream)) {
-		call_move(c, &congested);
+	if (!query_admit(c, false))
 		return;
-	}
 	cost = c->query->cost(c);
+	if (cost > COST_TRIVIAL && !query_admit(c, true))
+		return;
 	if (cost > COST_PER_TURN && !idle_worker())
 		call_move(c, &need_worker);
 	else if (cost > COST_TRIVIAL && cost <= COST_PER_TURN && etcd.budget <= 0)
