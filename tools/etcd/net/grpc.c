@@ -30,6 +30,9 @@
 #define PARTIAL_MAX	(32 * MESSAGE_MAX)	/* total size of incomplete messages */
 #define PENDING_MAX	(4 * WAITING_MAX)
 
+/* RFC 9218's priorities came with nghttp2 1.48. Since 1.65, it interleaves only by them. */
+#define HAS_EXTPRI	(NGHTTP2_VERSION_NUM >= 0x013000)
+
 #define METADATA(n, v) { \
 	.name = (uint8_t *)(n), .namelen = strlen(n), \
 	.value = (uint8_t *)(v), .valuelen = strlen(v), \
@@ -169,6 +172,19 @@ static uint32_t be32_at(const char *bytes)
 	return ntohl(number);
 }
 
+/* Lets the streams of a connection take turns, so that a large response delays no other call. */
+static void stream_interleave(nghttp2_session *session, int32_t id)
+{
+#if HAS_EXTPRI
+	static const nghttp2_extpri incremental = { NGHTTP2_EXTPRI_DEFAULT_URGENCY, .inc = true };
+
+	nghttp2_session_change_extpri_stream_priority(session, id, &incremental, true);
+#else
+	(void)session;
+	(void)id;
+#endif
+}
+
 static int on_stream_open(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
 	struct stream *s;
@@ -178,6 +194,7 @@ static int on_stream_open(nghttp2_session *session, const nghttp2_frame *frame, 
 	s = stream_new(user);
 	s->id = frame->hd.stream_id;
 	s->out = &s->body;
+	stream_interleave(session, s->id);
 	return nghttp2_session_set_stream_user_data(session, s->id, s);
 }
 
@@ -430,6 +447,9 @@ static nghttp2_session *session_new(struct client *c)
 	static const nghttp2_settings_entry settings[] = {
 		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX },
 		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_STREAM },
+#if HAS_EXTPRI
+		{ NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1 },
+#endif
 	};
 	nghttp2_session_callbacks *cb;
 	nghttp2_session *session;
@@ -449,7 +469,7 @@ static nghttp2_session *session_new(struct client *c)
 	/* A client may cancel all of its calls once a second.  nghttp2's default is 33 a second. */
 	nghttp2_option_set_stream_reset_rate_limit(option, STREAMS_MAX, STREAMS_MAX);
 	if (nghttp2_session_server_new2(&session, cb, c, option) ||
-	    nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, 2) ||
+	    nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, ARRAY_SIZE(settings)) ||
 	    nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, WINDOW_CLIENT))
 		errx(1, "no memory for HTTP/2");
 	nghttp2_session_callbacks_del(cb);
