@@ -68,12 +68,19 @@ static int64_t read_cost(struct call *c)
 
 static struct response read_run(struct call *c)
 {
+	const struct op *op = c->command.op;
 	const struct failure *f = &corrupt;
 	struct op_answer answer = {};
+	struct response r;
 
 	if (!store_has_alarm(&etcd.store, ALARM_CORRUPT))
-		f = op_run(&etcd.store, c->command.op, &c->memory, &answer);
-	return f ? (struct response){ .failure = f } : op_response(&answer, &response_too_large);
+		f = op_run(&etcd.store, op, &c->memory, &answer);
+	if (f)
+		return (struct response){ .failure = f };
+	r = op_response(&answer, &response_too_large);
+	/* With keys_only, the answer has copies instead of the store's versions. */
+	r.is_list = op->range && !op->range->keys_only;
+	return r;
 }
 
 static const struct query read_query = { read_cost, read_run };

@@ -285,6 +285,8 @@ static void connections_write(struct buffer *b)
 	counter(b, "raft_etcd_connection_errors_total", n->aborted, "Closed because of an error.");
 	gauge(b, "raft_etcd_buffered_bytes", n->buffered,
 	      "Incomplete requests and unsent responses, up to 64 MiB per connection.");
+	gauge(b, "raft_etcd_held_bytes", versions_held_bytes(),
+	      "Old keys and values that are in memory only because a client still reads a list.");
 	if (tls_expiry())
 		gauge(b, "raft_etcd_certificate_expiry_timestamp_seconds", tls_expiry(),
 		      "When the server certificate expires.");

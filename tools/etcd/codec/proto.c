@@ -60,6 +60,11 @@ static void nested_write(struct buffer *b, const struct field *f, const void *fr
 	b->end += n - 1;
 }
 
+static uint64_t number_at(const struct field *f, const void *from)
+{
+	return f->kind == KIND_BOOL ? *(const bool *)from : *(const uint64_t *)from;
+}
+
 static void value_write(struct buffer *b, const struct field *f, const void *from)
 {
 	if (f->kind == KIND_MESSAGE) {
@@ -70,8 +75,7 @@ static void value_write(struct buffer *b, const struct field *f, const void *fro
 		tag_write(b, f, WIRE_BYTES, s->len);
 		buffer_add(b, s->data, s->len);
 	} else {
-		tag_write(b, f, WIRE_VARINT,
-			  f->kind == KIND_BOOL ? *(const bool *)from : *(const uint64_t *)from);
+		tag_write(b, f, WIRE_VARINT, number_at(f, from));
 	}
 }
 
@@ -81,7 +85,7 @@ static bool is_set(const struct field *f, const void *at)
 		return *(void *const *)at;
 	if (f->kind == KIND_BYTES || f->kind == KIND_TEXT)
 		return ((const struct bytes *)at)->len;
-	return f->kind == KIND_BOOL ? *(const bool *)at : *(const uint64_t *)at != 0;
+	return number_at(f, at);
 }
 
 void proto_write(struct buffer *b, const struct message *m, const void *from)
@@ -102,6 +106,43 @@ void proto_write(struct buffer *b, const struct message *m, const void *from)
 		if (!f->many && is_set(f, at))
 			value_write(b, f, f->kind == KIND_MESSAGE ? *(void *const *)at : at);
 	}
+}
+
+static size_t varint_size(uint64_t value)
+{
+	char scratch[VARINT_MAX];
+
+	return varint_encode(scratch, value);
+}
+
+static size_t value_size(const struct field *f, const void *from)
+{
+	size_t tag = varint_size(f->number << 3), len;
+
+	if (f->kind == KIND_MESSAGE)
+		len = proto_size(f->message, from);
+	else if (f->kind == KIND_BYTES || f->kind == KIND_TEXT)
+		len = ((const struct bytes *)from)->len;
+	else
+		return tag + varint_size(number_at(f, from));
+	return tag + varint_size(len) + len;
+}
+
+/* The number of bytes that proto_write() would write. */
+size_t proto_size(const struct message *m, const void *from)
+{
+	size_t size = 0;
+
+	for (const struct field *f = m->fields; f < m->fields + m->n_fields; f++) {
+		const void *at = (const char *)from + f->offset;
+		const struct list *l = at;
+
+		for (size_t i = 0; f->many && i < l->n; i++)
+			size += value_size(f, l->at[i]);
+		if (!f->many && is_set(f, at))
+			size += value_size(f, f->kind == KIND_MESSAGE ? *(void *const *)at : at);
+	}
+	return size;
 }
 
 static bool varint_read(struct bytes *from, uint64_t *value)

@@ -81,6 +81,19 @@ static int status_submit(nghttp2_session *session, int32_t id, struct stream *s)
 	return nghttp2_submit_response(session, id, all, 4, NULL);
 }
 
+/*
+ * Encodes more of a message from grpc_answer_lazily(), enough to fill the next frame. So @s->body
+ * is empty only after the end of the message.
+ */
+static void body_refill(struct stream *s)
+{
+	size_t before = buffer_len(&s->body);
+
+	while (buffer_len(&s->body) < FRAME_MAX && s->ops->encode_next(s, &s->body))
+		;
+	stream_backlog_add(s, buffer_len(&s->body) - before);
+}
+
 /* nghttp2's data source for a response. */
 static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
 			 uint32_t *flags, nghttp2_data_source *source, void *user)
@@ -94,6 +107,8 @@ static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size
 		memcpy(to, s->body.data + s->body.start, n);
 		stream_backlog_take(s, n);
 	}
+	if (s->ops && s->ops->encode_next)
+		body_refill(s);
 	if (buffer_len(&s->body))
 		return n;
 	if (!s->ended)
@@ -149,6 +164,22 @@ static void grpc_send(struct stream *s, const struct message *m, const void *fro
 	len = htonl(s->body.end - start - PREFIX);
 	memcpy(s->body.data + start + 1, &len, sizeof(len));
 	body_submit(s, "200", "application/grpc", s->body.end - start);
+}
+
+/*
+ * Answers a unary call with a message of @len bytes, which @s->ops->encode_next supplies as the
+ * client reads. The status is fixed now, so that a later loss of the leader cannot truncate the
+ * message.
+ */
+void grpc_answer_lazily(struct stream *s, size_t len)
+{
+	uint32_t length = htonl(len);
+
+	buffer_add(&s->body, "", 1);
+	buffer_add(&s->body, &length, sizeof(length));
+	body_submit(s, "200", "application/grpc", PREFIX);
+	body_refill(s);
+	stream_end(s, NULL);
 }
 
 static void grpc_end(struct stream *s, const struct failure *f)

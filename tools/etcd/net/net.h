@@ -99,11 +99,14 @@ struct service {
  * @turn: optional; continues a woken stream.  Returns whether more responses can come
  * @release: optional; called before the stream is freed
  * @resumes_elsewhere: the client can continue on another node, so a shutdown does not wait
+ * @encode_next: for grpc_answer_lazily(); appends a piece of the message, or returns false after
+ *	the last piece
  */
 struct stream_ops {
 	bool (*turn)(struct stream *s);
 	void (*release)(struct stream *s);
 	bool resumes_elsewhere;
+	bool (*encode_next)(struct stream *s, struct buffer *out);
 };
 
 /**
@@ -311,6 +314,9 @@ bool tls_wants_write(const struct client *c);
 void tls_shutdown(struct client *c);
 void tls_free(struct client *c);
 double tls_expiry(void);
+
+/* grpc.c */
+void grpc_answer_lazily(struct stream *s, size_t len);
 
 /* http.c */
 const char *http_content_type(struct bytes body);

@@ -4,7 +4,8 @@
  *
  * A read waits while its client has unread responses, or the turn's budget is used up.  A read that
  * exceeds a whole budget runs in a child process.  fork() gives the child a consistent view of the
- * store without locks, and the child returns the encoded response through a pipe.
+ * store without locks, and the child returns the encoded response through a pipe.  A child also
+ * encodes a large response, unless listing.c can stream it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -163,7 +164,7 @@ static bool query_admit(struct call *c, bool is_bulk)
 
 static void query_respond_large(struct call *c, struct response r)
 {
-	if (!query_admit(c, true))
+	if (!query_admit(c, true) || listing_start(c->stream, r))
 		return;
 	if (idle_worker())
 		query_respond(c, r);

@@ -5,6 +5,7 @@
  *   replica.c  the store as a state machine of libraftko
  *   serving.c  whether this node can serve
  *   query.c    scheduling of reads
+ *   listing.c  large ranges, encoded as the client reads
  *   commits.c  whether the group commits
  *   renewals.c keep-alives, which share commands
  *   calls.c    requests that wait for the log
@@ -27,12 +28,17 @@
 #define COST_TRIVIAL	100		/* cheaper reads never wait for the next turn */
 #define EXPIRE_MS	100		/* interval for checking the calls' deadlines */
 
-/* A message of @type, unless @failure is set.  @bytes estimates its size if it may be large. */
+/**
+ * struct response - a message of @type, unless @failure is set
+ * @bytes: estimates its size if it may be large
+ * @is_list: it is a range_answer, and each of its kvs is the first member of a struct version
+ */
 struct response {
 	const struct message *type;
 	void *message;
 	const struct failure *failure;
 	uint64_t bytes;
+	bool is_list;
 };
 
 /**
@@ -193,6 +199,9 @@ void query_resume(struct stream *s);
 bool queries_are_runnable(void);
 bool queries_have_children(void);
 void queries_turn(void);
+
+/* listing.c */
+bool listing_start(struct stream *s, struct response r);
 
 /* state.c */
 int replica_check(int result);

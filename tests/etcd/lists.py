@@ -1,0 +1,334 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""[SEED=N] lists.py RAFT-ETCD-SOLO [CASE...] - large responses that their clients read slowly, or
+never.  TAP on stdout."""
+
+import os
+import random
+import socket
+import struct
+import sys
+
+from group import Group
+from grpc_client import GrpcClient, messages
+from harness import DATA, END_STREAM, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE
+from harness import Http2, Threads, expect, finish, frame, grpc_message, ok, parse_metrics, wait_for
+
+MIB = 1 << 20
+WIDE_OPEN = 1 << 30
+INITIAL_WINDOW_SIZE, CANCEL = 4, 8
+SEED = int(os.environ.get("SEED", 1))
+MESSAGES = messages()
+ALL = {"key": b"k", "range_end": b"l"}
+
+
+class Call:
+    def __init__(self, connection):
+        self.connection, self.id = connection, connection.stream
+        self.data, self.has_begun, self.has_ended = bytearray(), False, False
+
+    def begin(self):
+        self.connection.receive_until(lambda: self.has_begun)
+        return self
+
+    def read(self, size=WIDE_OPEN):
+        wanted = len(self.data) + size
+        self.connection.sendall(frame(WINDOW_UPDATE, 0, self.id, struct.pack(">I", size)))
+        self.connection.receive_until(lambda: self.has_ended or len(self.data) == wanted)
+        return self.data
+
+    def cancel(self):
+        self.connection.sendall(frame(RST_STREAM, 0, self.id, struct.pack(">I", CANCEL)))
+
+
+class Connection(Http2):
+    """Flow control pauses each response until Call.read() asks for more."""
+
+    def __init__(self, client):
+        super().__init__(client.address)
+        self.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.calls = {}
+        self.set_windows(0)
+        self.sendall(frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", WIDE_OPEN)))
+
+    def set_windows(self, size):
+        self.sendall(frame(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW_SIZE, size)))
+
+    def send_calls(self, method, count, **fields):
+        """Sends the requests together."""
+        request, frames = MESSAGES[f"{method}Request"](**fields).SerializeToString(), b""
+        for _ in range(count):
+            frames += self.call(f"KV/{method}", request)
+            self.calls[self.stream] = Call(self)
+        self.sendall(frames)
+        return list(self.calls.values())[-count:]
+
+    def range(self, **fields):
+        return self.send_calls("Range", 1, **fields)[0].begin()
+
+    def receive_until(self, condition):
+        while not condition():
+            head = self.exactly(9)
+            assert head, "the daemon has closed the connection"
+            kind, flags, stream = struct.unpack(">BBI", head[3:])
+            payload = self.exactly(int.from_bytes(head[:3], "big"))
+            if kind == DATA:
+                self.calls[stream].data += payload
+            elif kind == HEADERS:
+                self.calls[stream].has_begun = True
+                self.calls[stream].has_ended = bool(flags & END_STREAM)
+
+    def begun(self):
+        """The number of responses that have begun, once the daemon has had time for more."""
+        for _ in range(20):
+            self.send_calls("Range", 1, key=b"absent")[0].read()
+            del self.calls[self.stream]
+        return sum(call.has_begun for call in self.calls.values())
+
+
+class Node(GrpcClient):
+    def __init__(self, json_client):
+        super().__init__(*json_client.address)
+        self.json = json_client
+
+    def send(self, call, **fields):
+        return self.method(call)(MESSAGES[call.split("/")[-1] + "Request"](**fields), timeout=120)
+
+    def gauge(self, name):
+        return parse_metrics(self.json.request("/metrics", method="GET")[1])[f"raft_etcd_{name}"]
+
+    def fill(self, megabytes):
+        for n in range(megabytes):
+            self.send("KV/Put", key=b"k%03d" % n, value=bytes(1000000))
+
+    def revision(self):
+        return self.send("KV/Range", key=b"absent").header.revision
+
+    def compact(self):
+        # A compaction keeps the tombstones of its own revision.
+        self.send("KV/Compact/Compaction", revision=self.send("KV/Put", key=b"a").header.revision)
+
+    def encoded_whole(self, **fields):
+        """The response to a range, taken from a transaction, which is never streamed."""
+        response = self.send("KV/Txn", success=[{"request_range": fields}])
+        inner = response.responses[0].response_range
+        inner.header.CopyFrom(response.header)
+        return grpc_message(inner.SerializeToString())
+
+
+def single_node(group):
+    group.start(1)
+    assert group.stores_format(4)
+    return Node(group[1])
+
+
+def interleaving():
+    with Group(sys.argv[1], 1) as group:
+        node = single_node(group)
+        node.fill(20)
+        for name, method, fields in (("streamed list", "Range", ALL),
+                                     ("transaction", "Txn", {"success": [{"request_range": ALL}]})):
+            with Connection(node) as connection:
+                large = connection.send_calls(method, 1, **fields)[0].begin()
+                small = connection.range(key=b"absent")
+                connection.set_windows(WIDE_OPEN)
+                connection.receive_until(lambda: small.has_ended)
+                ok(len(large.data) < MIB, f"a small read overtakes a {name} of 20 MB")
+
+
+def admitted_reads():
+    with Group(sys.argv[1], 1) as group:
+        node = single_node(group)
+        node.fill(1)
+        with Connection(node) as connection:
+            calls = connection.send_calls("Txn", 5, success=[{"request_range": ALL}] * 70)
+            connection.receive_until(lambda: sum(call.has_begun for call in calls) == 2)
+            expect(connection.begun(), 2, "of five unread responses of 70 MB, two are built")
+            expect(len(connection.send_calls("Put", 1, key=b"a")[0].read()) > 0, True,
+                   "their connection stays open, and serves a put")
+            built = [call for call in calls if call.has_begun]
+            ok(len(built[0].read()) > 70e6, "the response arrives once the client reads")
+            built[1].cancel()
+            connection.receive_until(lambda: sum(call.has_begun for call in calls) > 2)
+            ok(not node.gauge("connection_errors_total"), "then the next read begins")
+
+
+def limits():
+    def is_streamed():
+        with Connection(node) as probe:
+            probe.range(**ALL)
+            return node.gauge("buffered_bytes") < 6e6
+
+    with Group(sys.argv[1], 1) as group:
+        node = single_node(group)
+        for n in range(0, 600, 100):
+            node.send("KV/Txn", success=[{"request_put": {"key": b"k%03d" % (n + i),
+                                                          "value": bytes(10000)}}
+                                         for i in range(100)])
+        with Connection(node) as connection:
+            calls = connection.send_calls("Range", 100, **ALL)
+            connection.receive_until(lambda: sum(call.has_begun for call in calls) >= 35)
+            ok(connection.begun() <= 36 and node.gauge("buffered_bytes") < 25e6,
+               "of 100 unread lists of 6 MB, 32 are streamed, 16 MiB are built, and the rest wait")
+        wait_for(lambda: not node.gauge("buffered_bytes"))
+        node.send("KV/DeleteRange", **ALL)
+        node.fill(70)
+        with Connection(node) as connection:
+            connection.range(**ALL)
+            expect(node.gauge("held_bytes"), 0, "a list of current keys holds no extra memory")
+            node.send("KV/DeleteRange", **ALL)
+            node.compact()
+            ok(69e6 <= node.gauge("held_bytes") < 70e6, "the gauge shows its compacted versions")
+            ok(node.send("Maintenance/Status").dbSize < MIB, "they count toward no quota")
+            node.fill(7)
+            ok(not is_streamed(), "beyond 64 MiB of them, a new list holds none")
+        wait_for(lambda: not node.gauge("held_bytes") and not node.gauge("buffered_bytes"))
+        ok(is_streamed(), "lists are streamed again when the client has left")
+
+
+class Story:
+    """Random events, while lists are paused on node 1.  Node 2 takes the writes."""
+    KEYS = 700
+
+    def __init__(self, group):
+        self.group, self.dice = group, random.Random(SEED)
+        self.reader, self.writer = Node(group[1]), Node(group[2])
+        self.connections = [Connection(self.reader) for _ in range(2)]
+        self.paused = {}
+        self.format, self.compared, self.wrong = 4, 0, 0
+        self.oldest = None
+        self.put(range(self.KEYS))
+
+    def key(self, number):
+        return b"k%03d" % number + b"-" * (number % 50 == 0) * 200
+
+    def put(self, numbers, lease=0):
+        """Some values are empty, and others need one, two or three bytes for their length."""
+        puts = [{"request_put": {
+            "key": self.key(n), "lease": lease,
+            "value": self.dice.randbytes(self.dice.choice((0, 130, 20000, 30000)) * (n + 700)
+                                         // 1000)}} for n in numbers]
+        for first in range(0, len(puts), 25):
+            self.writer.send("KV/Txn", success=puts[first:first + 25])
+
+    def some_keys(self):
+        first = self.dice.randrange(self.KEYS - 100)
+        return range(first, first + self.dice.randrange(1, 100))
+
+    def begin_list(self):
+        self.oldest = self.oldest or self.reader.revision()
+        fields = ALL | self.dice.choice((
+            {}, {"limit": self.KEYS - 20}, {"revision": self.oldest}, {"serializable": True},
+            {"sort_order": "DESCEND"}, {"sort_target": "MOD"}, {"sort_target": "VALUE"},
+            {"min_mod_revision": 3}, {"key": b"\0", "range_end": b"\0"}, {"keys_only": True}))
+        self.reader.revision()
+        expected = self.reader.encoded_whole(**fields)
+        self.paused[self.dice.choice(self.connections).range(**fields)] = expected
+
+    def end_list(self, call):
+        self.wrong += call.read() != self.paused.pop(call)
+        self.compared += 1
+
+    def any_list(self):
+        return self.dice.choice(list(self.paused))
+
+    def read_some(self):
+        self.any_list().read(self.dice.choice((1, 20000, 1000000)))
+
+    def read_all(self):
+        self.end_list(self.any_list())
+
+    def cancel(self):
+        call = self.any_list()
+        call.cancel()
+        del self.paused[call]
+
+    def disconnect(self):
+        self.connections.pop(0).close()
+        self.paused = {call: expected for call, expected in self.paused.items()
+                       if call.connection in self.connections}
+        self.connections.append(Connection(self.reader))
+
+    def overwrite(self):
+        self.put(self.some_keys())
+
+    def compact(self):
+        self.writer.compact()
+        self.oldest = None
+
+    def delete_and_compact(self):
+        numbers = self.some_keys()
+        self.writer.send("KV/DeleteRange", key=self.key(numbers[0]),
+                         range_end=self.key(numbers.stop))
+        self.compact()
+        self.put(numbers)
+
+    def revoke_lease(self):
+        numbers, lease = self.some_keys(), self.writer.send("Lease/LeaseGrant", TTL=9000).ID
+        self.put(numbers, lease)
+        self.begin_list()
+        self.writer.send("Lease/LeaseRevoke", ID=lease)
+        self.put(numbers)
+
+    def load_snapshot(self):
+        """Node 1 loses its leader.  A change of format makes the others take a snapshot."""
+        self.format = 3 if self.format == 4 else 4
+        stored = f"stores format {self.format}"
+        before = self.group.messages().count(stored)
+        self.group.command("cut 1")
+        self.group.restart(3, f"--format {self.format}")
+        wait_for(lambda: self.group.messages().count(stored) == before + 2)
+        self.group.command("heal 1")
+        wait_for(lambda: self.group.messages().count(stored) == before + 3)
+
+    def states(self):
+        return {(node.send("Maintenance/Hash").hash, node.send("Maintenance/Status").dbSize)
+                for node in (self.reader, self.writer)}
+
+
+def paused_lists():
+    print(f"# SEED={SEED}")
+    with Group(sys.argv[1], 3) as group:
+        for number in group:
+            group.start(number)
+        assert group.stores_format(4)
+        story = Story(group)
+        story.reader.revision()
+        expected = story.reader.encoded_whole(**ALL)
+        story.paused[story.connections[0].range(**ALL)] = expected
+        story.load_snapshot()
+        ok(story.reader.gauge("held_bytes") > 6e6, "a list outlasts the store that it has read")
+        events = [story.load_snapshot, story.disconnect] * 2 + [
+            story.begin_list, story.read_some, story.read_all, story.cancel, story.overwrite,
+            story.compact, story.delete_and_compact, story.revoke_lease, story.read_all] * 6
+        story.dice.shuffle(events)
+        states = []
+        for event in events:
+            while len(story.paused) < 3:
+                story.begin_list()
+            event()
+            if event == story.delete_and_compact:
+                states.append(len(story.states()))
+        for call in list(story.paused):
+            story.end_list(call)
+        expect(story.wrong, 0, f"{story.compared} paused lists have the bytes of a whole response")
+        expect(set(states), {1}, "a replica with readers has the hash and size of one without")
+        ok(wait_for(lambda: not story.reader.gauge("held_bytes")), "all versions are released")
+        story.begin_list()
+        story.delete_and_compact()
+        with Threads() as pool:
+            pool.submit(group.stop, 1)
+            wait_for(lambda: not is_listening(story.reader))
+            story.read_all()
+        expect(story.wrong, 0, "a daemon that is stopping completes its list")
+
+
+def is_listening(client):
+    with socket.socket() as probe:
+        return not probe.connect_ex(client.address)
+
+
+for case in (interleaving, admitted_reads, limits, paused_lists):
+    if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
+        case()
+finish()
