@@ -8,6 +8,9 @@
  * A dropped put leaves a later version or a tombstone.  A dropped tombstone leaves its key in a
  * small table.  When the table is full, the most similar keys are replaced by their common prefix.
  * That can cancel a watch needlessly, but never hides an event.
+ *
+ * Until its first event, etcd's Go client resumes at the revision at which it created the watch.
+ * That revision often wrote the watched key. So a surviving put at that revision is sent again.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -103,33 +106,53 @@ void quiet_note_erased(struct store *s, const struct key_value *tombstone, bool 
 }
 
 struct proof {
+	const struct watch *watch;
 	int64_t compacted, *budget;
+	struct version **survivor;
 };
 
-/* A version at the compacted revision counts as an event, because it may have replaced others. */
-static bool is_after_compaction(void *proof, struct version *v)
+/*
+ * Whether @v leaves no doubt about the watch's events. A version up to the compacted revision may
+ * have replaced others, except for a put at the watch's own revision: a revision puts a key only
+ * once. But compaction has dropped the previous value of that put, and its order among other puts.
+ */
+static bool is_harmless(void *proof, struct version *v)
 {
 	struct proof *p = proof;
 
 	--*p->budget;
-	return v->kv.mod_revision > p->compacted;
+	if (v->kv.mod_revision > p->compacted)
+		return true;
+	if (v->kv.mod_revision != p->watch->revision || v->deleted || p->watch->prev_kv ||
+	    *p->survivor)
+		return false;
+	*p->survivor = v;
+	return true;
 }
 
 /*
- * Is it certain that the range of @w had no event from @w->revision up to the compacted revision?
- * Subtracts the work from @budget.
+ * Is it certain that the range of @w had no event from @w->revision up to the compacted revision,
+ * except for a put at @w->revision? Sets @survivor to that put, or to NULL. Subtracts the work from
+ * @budget.
  */
-bool quiet_until_compaction(const struct store *s, const struct watch *w, int64_t *budget)
+bool quiet_until_compaction(const struct store *s, const struct watch *w,
+			    struct version **survivor, int64_t *budget)
 {
-	struct proof p = { s->compacted, budget };
+	struct proof p = { w, s->compacted, budget, survivor };
 	const struct key_walk walk = {
-		w->key, w->range_end, w->revision, .visit = is_after_compaction, .context = &p
+		w->key, w->range_end, w->revision, .visit = is_harmless, .context = &p
 	};
+	const struct version *v;
 
+	*survivor = NULL;
 	if (!s->resumable || w->revision < s->resumable || !versions_walk(s, &walk))
 		return false;
-	/* A key that has lived throughout was not deleted, even if a prefix covers it. */
-	if (!w->range_end.len && version_at(key_find(s, w->key), s->compacted))
+	/*
+	 * A key that has lived throughout was not deleted, even if a prefix covers it. But the
+	 * transaction that has created a key may have deleted it first.
+	 */
+	v = w->range_end.len ? NULL : version_at(key_find(s, w->key), s->compacted);
+	if (v && v->kv.create_revision < w->revision)
 		return true;
 	*budget -= s->n_erased;
 	for (const struct erased *e = s->erased; e < s->erased + s->n_erased; e++)
