@@ -219,7 +219,13 @@ bool format_allows(uint64_t format)
 		if (!(m->flags & RAFTKO_WITNESS) && format_description(m->id) &&
 		    announcement_of(m->id).format < format)
 			return false;
-	return MIN(store_format(&etcd.store), etcd.format_max) >= format && format_is_upgraded();
+	if (MIN(store_format(&etcd.store), etcd.format_max) < format)
+		return false;
+	/*
+	 * After a restart, a new member without a daemon hides that the upgrade was complete. An
+	 * automatic compaction proves it, because every downgrade and restore clears @resumable.
+	 */
+	return format_is_upgraded() || etcd.store.resumable;
 }
 
 /* Whether all daemons support FORMAT_LIBRARY, so that an upgrade is worth waiting for. */
