@@ -2,12 +2,17 @@
 # SPDX-License-Identifier: GPL-2.0
 """scale.py RAFT-ETCD-PLAIN [CASE...] - the cost of requests beside many watches, waiters, leases
 and keys.  Callgrind counts the daemon's instructions.  Stalls are CPU time of its main process.
-TAP on stdout."""
+TAP on stdout.
+
+ETCD=PROGRAM scale.py RAFT-ETCD-PLAIN beside_etcd - prints the table of reference/etcd.rst."""
 
 import contextlib
 import http.client
 import json
+import os
 import re
+import subprocess
+import struct
 import sys
 import tempfile
 import time
@@ -16,21 +21,25 @@ from pathlib import Path
 from client import b64
 from group import Group
 from grpc_client import GrpcClient
-from harness import Threads, eventually, finish, ok
+from harness import SETTINGS, WINDOW_UPDATE, Http2, Threads, eventually, finish, frame, free_port
+from harness import ok, theirs, wait_for
 
 KEYS = {"key": b64("k"), "range_end": b64("l")}
+OBJECT_BYTES = 3000
 
 
 class Daemon(GrpcClient):
-    def __init__(self, group, directory):
-        super().__init__(*group[1].address)
-        self.group, self.pid, self.directory = group, group.pids[1], directory
+    def __init__(self, address, pid, group=None, directory=None):
+        super().__init__(*address)
+        self.group, self.pid, self.directory = group, pid, directory
+        self.helpers = self.children()
 
     def send(self, call, **fields):
         return self.method(call).future(self.messages[call.split("/")[-1] + "Request"](**fields))
 
-    def fill(self, keys):
-        request = self.messages["TxnRequest"](success=[{"request_put": {"value": bytes(64)}}] * 100)
+    def fill(self, keys, size=64):
+        one = {"request_put": {"value": os.urandom(size)}}
+        request = self.messages["TxnRequest"](success=[one] * 100)
         puts = [op.request_put for op in request.success]
         for first in range(0, len(keys), 100):
             for put, key in zip(puts, keys[first:first + 100]):
@@ -52,6 +61,67 @@ class Daemon(GrpcClient):
 
     def cpu_ms(self):
         return int(Path(f"/proc/{self.pid}/schedstat").read_text().split()[0]) / 1e6
+
+    def children(self):
+        return set(Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split())
+
+    def settle(self):
+        """Waits for the children that write a snapshot or a response."""
+        wait_for(lambda: self.children() <= self.helpers)
+
+    def total_cpu_ms(self, work):
+        """The CPU time of all threads and child processes, in user space and in the kernel."""
+        def used():
+            self.settle()
+            fields = Path(f"/proc/{self.pid}/stat").read_text().split()
+            return sum(map(int, fields[13:17])) * 1000 // os.sysconf("SC_CLK_TCK")
+
+        before = used()
+        work()
+        return used() - before
+
+    def memory_mib(self):
+        """Anonymous memory, with child processes.  Pages that they share count once."""
+        kib = 0
+        for pid in self.pid, *self.children():
+            with contextlib.suppress(OSError, TypeError):
+                rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
+                kib += int(re.search(r"Pss_Anon: *(\d+)", rollup)[1])
+        return kib / 1024
+
+    def read_pages(self, count, limit, in_txn=False):
+        """Lists names(0, count) at one revision, as Kubernetes does.  Decodes no response."""
+        revision = self.send("KV/Range", key=b"a").result().header.revision
+        name = "Txn" if in_txn else "Range"
+        call = self.channel.unary_unary(f"/etcdserverpb.KV/{name}")
+        for first in range(0, count, limit):
+            fields = {"key": b"k%07d" % first, "range_end": b"l", "limit": limit,
+                      "revision": revision}
+            fields = {"success": [{"request_range": fields}]} if in_txn else fields
+            response = call(self.messages[f"{name}Request"](**fields).SerializeToString())
+            assert len(response) > min(limit, count - first) * OBJECT_BYTES
+
+    def peak_of_lists(self, clients):
+        """The most memory while that many slow clients each read the first 10,000 keys."""
+        request = self.messages["RangeRequest"](key=b"k", range_end=b"l", limit=10000)
+        window = 1 << 30
+        connections = [Http2(self.address) for _ in range(clients)]
+        for c in connections:
+            c.sendall(frame(SETTINGS, 0, 0, struct.pack(">HI", 4, window))
+                      + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", window))
+                      + c.call("KV/Range", request.SerializeToString()))
+        peak = 0
+        for _ in range(10):
+            for c in connections:
+                left = 1000 * OBJECT_BYTES
+                while left:
+                    data = c.recv(left)
+                    assert data
+                    left -= len(data)
+            peak = max(peak, self.memory_mib())
+        for c in connections:
+            c.close()
+        return peak
 
     def stall(self, work):
         """The most CPU time that the daemon uses between two responses to another client."""
@@ -75,7 +145,7 @@ def daemon(counted=False):
         with Group((tool if counted else "") + sys.argv[1], 1) as group:
             group.start(1, "--memory 1G")
             assert group.stores_format(4)
-            with contextlib.closing(Daemon(group, directory)) as client:
+            with contextlib.closing(Daemon(group[1].address, group.pids[1], group, directory)) as client:
                 yield client
 
 
@@ -206,7 +276,63 @@ def million_keys():
             ok(stall < limit_ms, f"a million keys: {name} delays a renewal by {stall:.0f} ms")
 
 
-for case in (idle_clients, paging, leases, million_keys):
+def lists():
+    with daemon() as d:
+        d.fill(names(0, 30000), OBJECT_BYTES)
+        d.settle()
+        before = d.memory_mib()
+        added = d.peak_of_lists(6) - before
+        ok(before > 80 and added <= 16, f"six concurrent lists of 30 MB add {added:.0f} MiB")
+        streamed, whole = (d.total_cpu_ms(lambda: [d.read_pages(30000, 10000, in_txn)
+                                                   for _ in range(3)]) for in_txn in (False, True))
+        ok(streamed <= whole / 2, f"270 MB in pages of 10,000 keys take {streamed} ms of CPU time, "
+           f"and {whole} ms in transactions, which are not streamed")
+
+
+@contextlib.contextmanager
+def etcd():
+    address = "127.0.0.1", free_port()
+    with tempfile.TemporaryDirectory() as directory, subprocess.Popen(
+            [*theirs(os.environ["ETCD"], address[1], directory), "--unsafe-no-fsync"],
+            stderr=subprocess.DEVNULL) as server:
+        try:
+            with contextlib.closing(Daemon(address, server.pid)) as client:
+                wait_for(lambda: client.request("/v3/kv/range", {"key": b64("a")})[0] == 200)
+                yield client
+        finally:
+            server.kill()
+
+
+def kubernetes_costs(d, count):
+    def update():
+        for key in names(0, 5000):
+            d.send("KV/Put", key=key, value=bytes(OBJECT_BYTES)).result()
+
+    return {
+        "CPU ms: write all keys": d.total_cpu_ms(lambda: d.fill(names(0, count), OBJECT_BYTES)),
+        "MiB: afterwards": (before := d.memory_mib()),
+        "MiB: added by six lists of 30 MB": max(d.peak_of_lists(6) - before, 0),
+        "CPU ms: list in pages of 10,000": d.total_cpu_ms(lambda: d.read_pages(count, 10000)),
+        "CPU ms: list in pages of 500": d.total_cpu_ms(lambda: d.read_pages(count, 500)),
+        "CPU ms: list at once": d.total_cpu_ms(lambda: d.read_pages(count, count)),
+        "CPU ms: 5,000 single puts": d.total_cpu_ms(update),
+    }
+
+
+def beside_etcd():
+    columns = {}
+    for count in 15000, 150000:
+        for name, server in ("raft-etcd", daemon), ("etcd", etcd):
+            with server() as d:
+                columns[f"{name} {count}"] = kubernetes_costs(d, count)
+    print("#" + " " * 35, *(f"{name:>17}" for name in columns))
+    for row in next(iter(columns.values())):
+        print(f"# {row:34}", *(f"{column[row]:17,.0f}" for column in columns.values()))
+
+
+if "beside_etcd" in sys.argv[2:]:
+    beside_etcd()
+for case in (idle_clients, paging, leases, million_keys, lists):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()
 finish()
