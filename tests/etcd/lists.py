@@ -215,15 +215,17 @@ class Story:
         first = self.dice.randrange(self.KEYS - 100)
         return range(first, first + self.dice.randrange(1, 100))
 
-    def begin_list(self):
-        self.oldest = self.oldest or self.reader.revision()
-        fields = ALL | self.dice.choice((
-            {}, {"limit": self.KEYS - 20}, {"revision": self.oldest}, {"serializable": True},
-            {"sort_order": "DESCEND"}, {"sort_target": "MOD"}, {"sort_target": "VALUE"},
-            {"min_mod_revision": 3}, {"key": b"\0", "range_end": b"\0"}, {"keys_only": True}))
-        self.reader.revision()
+    def pause_list(self, fields):
+        self.reader.revision()  # catches up, also for a serializable list
         expected = self.reader.encoded_whole(**fields)
         self.paused[self.dice.choice(self.connections).range(**fields)] = expected
+
+    def begin_list(self):
+        self.oldest = self.oldest or self.reader.revision()
+        self.pause_list(ALL | self.dice.choice((
+            {}, {"limit": self.KEYS - 20}, {"revision": self.oldest}, {"serializable": True},
+            {"sort_order": "DESCEND"}, {"sort_target": "MOD"}, {"sort_target": "VALUE"},
+            {"min_mod_revision": 3}, {"key": b"\0", "range_end": b"\0"}, {"keys_only": True})))
 
     def end_list(self, call):
         self.wrong += call.read() != self.paused.pop(call)
@@ -293,9 +295,7 @@ def paused_lists():
             group.start(number)
         assert group.stores_format(4)
         story = Story(group)
-        story.reader.revision()
-        expected = story.reader.encoded_whole(**ALL)
-        story.paused[story.connections[0].range(**ALL)] = expected
+        story.pause_list(ALL)
         story.load_snapshot()
         ok(story.reader.gauge("held_bytes") > 6e6, "a list outlasts the store that it has read")
         events = [story.load_snapshot, story.disconnect] * 2 + [
@@ -314,7 +314,7 @@ def paused_lists():
         expect(story.wrong, 0, f"{story.compared} paused lists have the bytes of a whole response")
         expect(set(states), {1}, "a replica with readers has the hash and size of one without")
         ok(wait_for(lambda: not story.reader.gauge("held_bytes")), "all versions are released")
-        story.begin_list()
+        story.pause_list(ALL)
         story.delete_and_compact()
         with Threads() as pool:
             pool.submit(group.stop, 1)

@@ -145,7 +145,8 @@ def daemon(counted=False):
         with Group((tool if counted else "") + sys.argv[1], 1) as group:
             group.start(1, "--memory 1G")
             assert group.stores_format(4)
-            with contextlib.closing(Daemon(group[1].address, group.pids[1], group, directory)) as client:
+            client = Daemon(group[1].address, group.pids[1], group, directory)
+            with contextlib.closing(client):
                 yield client
 
 
