@@ -18,8 +18,6 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[2]
 PERIODS = {"before": 10, "after": 10, "repaired": 20}
 DAY = 24 * 60
-# promtool's clock starts at 0, and no timestamp may lie before that.
-START = 10 * DAY
 
 
 class Scrape:
@@ -38,7 +36,8 @@ def values(name: str, scrapes: list[Scrape], start: int) -> str:
         if value is None:
             periods += ["stale"] * now.minutes
         elif "_bytes_total" in name and name in before.samples:
-            periods.append(f"{value}+{max(int(value) - int(before.samples[name]), 0)}x{now.minutes - 1}")
+            step = max(int(value) - int(before.samples[name]), 0)
+            periods.append(f"{value}+{step}x{now.minutes - 1}")
         elif "_timestamp_seconds" in name and float(value):
             periods.append(f"{int(float(value)) - now.time + 60 * start}+60x{now.minutes - 1}")
         elif now.minutes > DAY:
@@ -48,6 +47,13 @@ def values(name: str, scrapes: list[Scrape], start: int) -> str:
             periods += [value] * now.minutes
         start += now.minutes
     return " ".join(periods)
+
+
+def first_minute(names: set[str], scrapes: list[Scrape]) -> int:
+    """promtool's clock starts at 0, so begin on a day that leaves all timestamps positive."""
+    ages = [scrape.time - int(float(scrape.samples[name])) for scrape in scrapes for name in names
+            if "_timestamp_seconds" in name and float(scrape.samples.get(name, 0))]
+    return DAY * (max([-1, *ages]) // 86400 + 1)
 
 
 def rule_of(alert: str, rules: Path) -> str:
@@ -68,19 +74,20 @@ def judge(record: Path) -> bool:
     fires, alert = not alert.startswith("!"), alert.lstrip("!")
     rule = rule_of(alert.split()[0], record / "alerts.yml")
     scrapes = [Scrape(record / period) for period in PERIODS if (record / period).exists()]
-    start = START if "_timestamp_seconds" in rule else 0
+    names = {name for scrape in scrapes for name in scrape.samples if name.split("{")[0] in rule}
+    start = first_minute(names, scrapes)
     _, *ends = accumulate((scrape.minutes for scrape in scrapes), initial=start)
+    step = 5 if ends[-1] > DAY else 1
     tests = [expectation(alert, ends[0], ends[0], False),
              expectation(alert, ends[1], PERIODS["after"] if fires else ends[1], fires)]
     outcome = "fires" if fires else "is quiet"
     if len(ends) == 3:
-        tests.append(expectation(alert, ends[2], 2, False))
+        tests.append(expectation(alert, ends[2], step + 1, False))
         outcome += ", and ends"
-    names = {name for scrape in scrapes for name in scrape.samples if name.split("{")[0] in rule}
     series = [{"series": name, "values": values(name, scrapes, start)} for name in sorted(names)]
     (record / "rule.yml").write_text("groups:\n  - name: test\n    rules:\n" + rule)
     (record / "test.yml").write_text(json.dumps({
-        "rule_files": [str(record / "rule.yml")],
+        "rule_files": [str(record / "rule.yml")], "evaluation_interval": f"{step}m",
         "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": tests}]}))
     run = subprocess.run([TOP / "tools/lab/promtool.sh", "test", "rules", record / "test.yml"],
                          capture_output=True, text=True, check=False)

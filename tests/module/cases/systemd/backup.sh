@@ -15,8 +15,8 @@ watch_machines() {
 	metrics_of() {
 		local i
 		for i in "${watched[@]}"; do
-			at "$i" 'systemctl reset-failed raft-metrics 2>/dev/null || :; systemctl start raft-metrics
-				cat /var/lib/prometheus/node-exporter/raft.prom'
+			at "$i" 'systemctl start raft-metrics; cat /var/lib/prometheus/node-exporter/raft.prom'
+			sleep 3		# systemd allows five starts in ten seconds.
 		done
 	}
 }
@@ -90,8 +90,8 @@ t_backup_after_restore() {
 	alert_ends 1 RaftBackupMissing
 
 	ALERT_RULES=$TMP/alerts.yml
-	cp "$TOP/tools/dist/monitoring/alerts.yml" "$TMP"
-	remedy 2 | (cd "$TMP"; sh -e)
+	cp "$TOP/tools/dist/monitoring/alerts.yml" "$ALERT_RULES"
+	remedy 2 | env -C "$TMP" sh -e
 	remedy 1 | at 1 'sh -e'
 	age 1 '7 days'
 	minutes=$((72 * HOUR)) alert_quiet 1 RaftBackupMissing
