@@ -205,3 +205,54 @@ t_recipe_kubernetes() {
 	at 1 'journalctl -u raft-etcd@demo' | grep '10.77.0.1:2379 requires a client certificate'
 }
 t "raft-etcd@ starts with the options for Kubernetes" t_recipe_kubernetes 1
+
+t_recipe_shutdown_order() {
+	local order
+	order=$(grep -o 'After=nginx.service' "$TOP/Documentation/use/failover.rst")
+	demo 1
+	unit_file 1 nginx.service "${IDLE[@]}" "ExecStopPost=touch $TMP/stopped"
+	unit_file 1 raft-lead@demo.service.d/override.conf '[Unit]' "$order"
+	at 1 "systemctl start nginx
+		raftctl lead demo --enable --address 10.77.0.10/24%eth0 --pre-down 'sleep 5; test -e $TMP/stopped || touch $TMP/served'
+		raftctl health demo --programs --timeout 1m"
+	systemd_shutdown 1
+	ls "$TMP"/{served,stopped}
+}
+t "at a shutdown, the web server outlasts --pre-down" t_recipe_shutdown_order 1
+
+# issue CA NAME: creates NAME.crt and NAME.key in the current folder.
+issue() {
+	openssl req -x509 -newkey ed25519 -noenc -subj "/CN=$2" -addext subjectAltName=IP:10.77.0.1 \
+		-CA "$1.crt" -CAkey "$1.key" -keyout "$2.key" -out "$2.crt"
+}
+tls_reads() {
+	sleep 2
+	ns 1 curl -sf --cacert ca.crt --cert client.crt --key client.key https://10.77.0.1:2379/v3/kv/range -d '{"key":"Zm9v"}'
+}
+
+t_recipe_new_ca() {
+	local ca
+	demo 1
+	cd "$TMP/node1/etc" || return
+	for ca in old new; do openssl req -x509 -newkey ed25519 -noenc -subj /CN=$ca -keyout $ca.key -out $ca.crt; done
+	cp old.crt ca.crt
+	issue old server
+	issue old client
+	at 1 'mount -t tmpfs none /etc/default'
+	echo "OPTIONS=\"$(sed -n '/^   --listen https/,/^$/p' "$TOP/Documentation/use/etcd-operate.rst" | sed s/192.0.2/10.77.0/)\"" |
+		at 1 'cat >/etc/default/raft-etcd'
+	at 1 'systemctl start raft-etcd@demo; raftctl health demo --programs --timeout 1m'
+	tls_reads
+	cat new.crt >>ca.crt
+	tls_reads
+	issue new server
+	tls_reads
+	issue new client
+	tls_reads
+	cp new.crt ca.crt
+	tls_reads
+	issue old client
+	! tls_reads || fail "the old CA is still trusted"
+	at 1 "cd $TMP; $(printed use/etcd-operate 'raftctl backup demo')"
+}
+t "raft-etcd gets a new CA in three steps, and raftctl backs it up without a certificate" t_recipe_new_ca 1
