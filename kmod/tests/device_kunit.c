@@ -231,8 +231,8 @@ static void raft_device_test_defaults(struct kunit *test)
 static const struct raft_field_case raft_members_cases[] = {
 	RAFT_MEMBERS_FIELD(ioc.n_members, 3, NULL),
 	RAFT_MEMBERS_FIELD(ioc.n_members, 2, NULL),
-	RAFT_MEMBERS_FIELD(ioc.node_id, 9, "port"),	/* listen is empty */
-	RAFT_MEMBERS_FIELD(ioc.n_members, 0, "port"),
+	RAFT_MEMBERS_FIELD(ioc.node_id, 9, "node_id: not in members"),
+	RAFT_MEMBERS_FIELD(ioc.n_members, 0, "node_id: not in members"),
 	RAFT_MEMBERS_FIELD(ioc.listen.port, 1, "listen"),
 	RAFT_MEMBERS_FIELD(members[0].id, 0, "id: 0"),
 	RAFT_MEMBERS_FIELD(members[0].id, 2, "id: twice"),
