@@ -38,7 +38,7 @@ applied_once() {
 		[ "$status" = 504 ] || is $((sum >> n & 1)) $((status != 503)) "bit $n of the total, after the status $status"
 		sum=$((sum & ~(1 << n)))
 	done <"$TMP/posts"
-	is $sum 0 "the bits that belong to no request"
+	is "$sum" 0 "the bits that belong to no request"
 }
 
 through_a_restart() {
