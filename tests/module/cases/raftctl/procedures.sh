@@ -22,7 +22,8 @@ group_of() {
 
 roles_are() { is "$(ctl "$1" member list demo | cut -f1,2 | xargs)" "$2" "the members"; }
 has_commands() {
-	ctl "$1" read demo
+	# A node with a new log refuses reads until a leader has contacted it.
+	until_true ctl "$1" read demo
 	is "$(raft_log demo "$1" | xargs)" "$2" "the commands on machine $1"
 }
 
