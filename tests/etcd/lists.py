@@ -69,7 +69,8 @@ class Connection(Http2):
     def receive_until(self, condition):
         while not condition():
             head = self.exactly(9)
-            assert head, "the daemon has closed the connection"
+            if not head:
+                ok(False, "the daemon keeps the connection open")
             kind, flags, stream = struct.unpack(">BBI", head[3:])
             payload = self.exactly(int.from_bytes(head[:3], "big"))
             if kind == DATA:
