@@ -2,9 +2,9 @@
 /*
  * start.c - starts and stops a node of the group "demo", with its files in the current directory.
  *
- *	start new NODE ADDRESS...	the first start, or the first start on a replaced disk
- *	start again NODE ADDRESS...	every later start
- *	start stop
+ *	./start new NODE ADDRESS...	the first time, and after the disk was replaced
+ *	./start again NODE ADDRESS...	every later time
+ *	./start stop
  *
  * Give every machine the same IPv4 addresses, in the same order.  NODE is this machine's place in
  * that list, counted from 1.  The group has no key, so anyone who can reach UDP port 7000 can read

@@ -13,7 +13,8 @@ HEADERS = "err fcntl stdint stdio sys/ioctl unistd linux/raft"
 
 
 def stripped(text):
-    return "\n" + "".join(" ".join(line.split()) + "\n" for line in text.splitlines() if line.strip())
+    lines = (" ".join(line.split()) for line in text.splitlines())
+    return "\n" + "".join(line + "\n" for line in lines if line)
 
 
 def quotes(block, source):

@@ -74,6 +74,9 @@ static const char *start_text(int error)
 	return NULL;
 }
 
+#define MAY_COMMIT \
+	"timed out: the outcome is UNKNOWN, it may commit later, even if no log has it yet"
+
 static const char *propose_text(int error)
 {
 	switch (error) {
@@ -84,7 +87,7 @@ static const char *propose_text(int error)
 	case -EINTR:
 		return "interrupted: the outcome is UNKNOWN";
 	case -ETIMEDOUT:
-		return "timed out: the outcome is UNKNOWN, it may commit later, even if no log has it yet";
+		return MAY_COMMIT;
 	case -EINVAL:
 		return "a command has 1 to 1048576 bytes";
 	case -EKEYEXPIRED:

@@ -236,9 +236,8 @@ static void warn_beyond_end(int fd, uint64_t from)
 	if (raft_ioc_read(fd, 0, BARRIER_MS, &index) || raft_ioc_status(fd, &st, NULL) ||
 	    from <= st.last + 1)
 		return;
-	ctl_warn("--from %" PRIu64 ": the log ends at index %" PRIu64 ", so the commands in between "
-		 "will be skipped; an index from before a restore or recovery is no longer valid",
-		 from, (uint64_t)st.last);
+	ctl_warn("the log ends at index %llu, so --from %llu skips future commands; an index from before a restore or recovery is no longer valid",
+		 (unsigned long long)st.last, (unsigned long long)from);
 }
 
 static int tail_run(struct tail_args *args)

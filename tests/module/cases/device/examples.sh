@@ -26,7 +26,7 @@ t_start_example() {
 	rm "$TMP"/{1,2}/demo.*
 	for i in 1 2; do start_at $i new $i "${addresses[@]}"; done
 	sleep 30
-	is "$(raft_leader demo 1 2)" "" "the leader of two reinstalled machines"
+	is "$(raft_get demo 1 leader) $(raft_get demo 2 leader)" "0 0" "the leader of two reinstalled machines"
 }
 t "examples/start.c: refusals, and no second history" t_start_example
 

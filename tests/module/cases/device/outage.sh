@@ -35,7 +35,7 @@ t_tail_beyond_end() {
 	last=$(ctl $lags propose one)
 	is "$(errors tail_from $lags $((last + 1)))" "" "the warnings at the end of the log"
 	refused 0 "the log ends at index $last" tail_from $lags $((last + 2))
-	is "$(<"$TMP/out")" "" "stdout"
+	is "$(output cat "$TMP/out")" "" "stdout"
 
 	# This node still knows a leader, but cannot tell that the index exists.
 	pull $lags
