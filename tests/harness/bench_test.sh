@@ -32,7 +32,7 @@ rejects "count: one client 3.1 % above the record" 'not ok - single, memory:' ju
 rejects "count: a batch 3.1 % above the record" 'not ok - batch, memory:' judged gcc-12 '9000 1031 2000' "$released"
 rejects "count: the same with a key" 'not ok - batch, memory, key:' judged gcc-12 '9000 1000 2062' "$released"
 rejects "count: the same in the table" 'not ok' judged gcc-12 '9000 1031 2000' '' ''
-says "leader's thread\)  *3,000 "
+says "^256 B, batch of 64 +3,000 +3,000 +1,000,000 +260$"
 rejects "count: a page with other figures" 'differs' \
 	tools/bench/count_report.py "$tmp/record" --page Documentation/performance.rst
 rejects "count: both modules are slower" 'not ok' judged gcc-12 '18000 2000 4000' "$doubled"
@@ -49,7 +49,7 @@ EDIT='3s/"failed":0/"failed":1/' rejects "count: a proposal fails" 'proposals fa
 # profile "cloud". A test can corrupt the result with a sed script in $EDIT. If $REASON is set, the
 # latency goal is listed as known to be missed.
 timed() {
-	echo 'cloud ko writers-1' >"$tmp/plan"
+	echo "cloud ko ${LOAD:-writers-1}" >"$tmp/plan"
 	sed "${EDIT:-}" >"$tmp/runs.jsonl" <<-EOF
 		{"network":"cloud","system":"ko","load":"writers-1","round_trip_us":1000,"durable_us":1000,"mode":"propose",\
 		"done":499,"failed":0,"unknown":0,"elapsed_ns":1000000000,"per_second":499,"mean_ns":${1}000,"p99_ns":${1}000}
@@ -73,6 +73,13 @@ EDIT='s/:499/:501/g' accepts "latency: a rate that needs over 3 GHz" timed 2000
 says 'CPU-bound'
 EDIT='s/:1000000000/:999999999/' accepts "latency: no rate for less than a second" timed 2000
 says '1.00 +2.00$'
+spacious() { EDIT="s/writers-1/random/; s/^{/{\"log_bytes\":$1,/" LOAD=random timed 2000 "${@:2}"; }
+accepts "latency: the log space of a command is recorded" spacious 400 --record
+accepts "latency: it grows by less than half" spacious 599 --tap
+rejects "latency: it grows by half" 'not ok .*600 B of log' spacious 600 --tap
+rejects "latency: the same in the table" 'missed: .*600 B of log' spacious 600
+rejects "latency: it is not measured" 'not ok .*of log' spacious null --tap
+
 # shared RATE: runs latency_report.py on two mock results: RATE commits per second with a follower
 # that loses packets, and a baseline of 1000 per second with a dead follower.
 shared() {
@@ -163,5 +170,10 @@ trace 0 0
 rejects "hold: a leader that nobody hears" 'raft.ko > 20' held
 rm "$tmp/hold/trace-20-1"
 rejects "hold: nothing was traced" 'raft.ko > 20' held
+for try in '"held":true' '"held":false' '"held":true' '"held":false,"cannot":"no leader"'; do
+	echo '{"system":"etcd","storage":"mem","stress":"none","what":"hold","heartbeat":20,'"$try}"
+done >"$tmp/hold/runs.jsonl"
+accepts "hold: each try counts" tools/bench/hold_report.py "$tmp/hold"
+says '1 of 3 \(1 did not start\)'
 
 tap_done

@@ -9,7 +9,7 @@
 #   count.sh --tap                 runs the part "guard", and prints TAP
 #
 #   guard     batches and single commands, with and without a key
-#   module    the guard, io_uring, libraftko, large commands, and no segmentation offload
+#   module    the guard, io_uring, libraftko, other sizes, and no segmentation offload
 #   libraft   libraft with and without WireGuard, and raft.ko on disks, read on every node
 #   eight     eight blocking writers: in memory, and on disks beside libraft
 #   etcd      raft-etcd and etcd, with and without encryption between the members

@@ -16,24 +16,30 @@ RAFT_TOOLS=/run/count RAFT_KO=none KO_LOG=16M KO_RETAIN=8192
 mkdir -p $RAFT_TOOLS /run/memory/{1,2,3}
 cp /usr/bin/chrt "$LAB_OUT"/* $RAFT_TOOLS
 cd $RAFT_TOOLS
-BENCH_ETCD=$RAFT_TOOLS module=today thread=''
+BENCH_ETCD=$RAFT_TOOLS module=today threads=()
 
 # With the lowest priority, the client never competes with the kernel's workers.
 client() { ns "$leader" ./chrt --idle 0 "./$1" "${@:2}" -g g --json; }
 propose() { client raft-bench propose "$@"; }
 
+# Sets $threads to the leader's owner thread and log thread. Nodes start in the order of their ids.
+watch_leader() { threads=("$(pgrep '^raft/' | sed -n "${leader}p")" "$(pgrep '^raft_wal/' | sed -n "${leader}p")"); }
+
 # [SIZE=BYTES] measure LOAD COMMAND...
 measure() {
-	local result before=0 after=0
-	[ -z "$thread" ] || read -r before _ <"/proc/$thread/schedstat"
+	local result i now before=() busiest=0
+	for i in "${!threads[@]}"; do read -r "before[i]" _ <"/proc/${threads[i]}/schedstat"; done
 	result=$("${@:2}" -s "${SIZE:-256}")
-	[ -z "$thread" ] || read -r after _ <"/proc/$thread/schedstat"
-	echo "{\"module\":\"$module\",\"load\":\"$1\",\"leader_ns\":$((after - before)),${result#\{}" >>runs.jsonl
+	for i in "${!threads[@]}"; do
+		read -r now _ <"/proc/${threads[i]}/schedstat"
+		((now - before[i] <= busiest)) || busiest=$((now - before[i]))
+	done
+	echo "{\"module\":\"$module\",\"load\":\"$1\",\"leader_ns\":$busiest,${result#\{}" >>runs.jsonl
 }
 
 stop() {
 	"$1_down"
-	thread=''
+	threads=()
 	rm -rf /run/{memory,disk}/?/*
 }
 
@@ -83,7 +89,7 @@ group_up() {
 # periods would not give repeatable counts.
 ko_loads() {
 	group_up "/run/$1" 100 1000 ${2:+"Keys=$PWD/key"}
-	thread=$(pgrep '^raft/' | sed -n "${leader}p")
+	watch_leader
 	[ "$1" = memory ] || readers_up $((12288 + 8192 + 512))
 	measure warm-up propose -t 64 -b 64 -n 12288
 	measure "batch, $1$2" propose -t 64 -b 64 -n 8192
@@ -107,6 +113,7 @@ part_module() {
 		offload off
 		measure "no offload$key" propose -t 64 -b 64 -n 8192
 		offload on
+		SIZE=16 measure "16 B$key" propose -t 64 -b 64 -n 8192
 		stop ko
 		# A state machine would have to run on every node for the logs to be compacted.
 		KO_RETAIN=0 group_up /run/memory 100 1000 SnapshotAt=100 ${key:+"Keys=$PWD/key"}
@@ -116,8 +123,10 @@ part_module() {
 		measure "library$key" client bench-pipeline library -t 64 -n 2048
 		stop ko
 		KO_LOG=64M group_up /run/memory 100 1000 ${key:+"Keys=$PWD/key"}
+		watch_leader
 		SIZE=1M measure warm-up propose -n 8
 		SIZE=1M measure "large$key" propose -n 16
+		SIZE=4K measure "4 KiB$key" propose -t 64 -b 64 -n 2048
 		stop ko
 	done
 }

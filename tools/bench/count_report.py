@@ -25,7 +25,6 @@ COMPARED = {
 }
 IN_MEMORY = {
     BATCH: "batch of 64",
-    f"leader of {BATCH}": "(in the leader's thread)",
     "no offload": "batch, no segmentation offload",
     "single, memory": "one client",
     "eight, memory": "eight clients",
@@ -35,6 +34,15 @@ IN_MEMORY = {
     "packed, 64": "libraftko, packed, 64 in flight",
     "packed": "libraftko, packed, 256 in flight",
 }
+# The loads for the ceiling of the throughput, each with its title and the size of a command.
+SIZES = {
+    "16 B": ("16 B, batch of 64", 16),
+    BATCH: ("256 B, batch of 64", 256),
+    "4 KiB": ("4 KiB, batch of 64", 4096),
+    "large": ("1 MiB, one client", 1 << 20),
+}
+# One core of 3 GHz, at an instruction per cycle.
+INSTRUCTIONS_PER_S = 3_000_000_000
 # A column's title, and the suffix of its loads.
 OWN = {"raft.ko": ", key", "unencrypted": ""}
 PEER = {"peer": ", peer, key", "peer, unencrypted": ", peer"}
@@ -63,7 +71,7 @@ def read_run(path: Path, toolchain: str) -> Run:
         counts = modules.setdefault(result["module"], {})
         if load != "warm-up":
             counts[load] = round(result["busy_ns"] / result["done"])
-        if load in JUDGED:
+        if load.removesuffix(", key") in SIZES:
             counts[f"leader of {load}"] = round(result["leader_ns"] / result["done"])
     run = Run(toolchain, modules.pop(TODAY))
     if modules:
@@ -103,10 +111,27 @@ def counts_table(counts: Counts, title: str, loads: dict[str, str], columns: dic
     return table([title, *columns], rows) + "\n" if rows else ""
 
 
+def rounded(value: float) -> str:
+    return f"{float(f'{value:.2g}'):,.0f}"
+
+
+def ceiling_table(counts: Counts) -> str:
+    """The rate at which the leader's busiest thread would take a whole core, with encryption."""
+    rows = []
+    for load, (name, size) in SIZES.items():
+        plain, keyed = counts.get(f"leader of {load}"), counts.get(f"leader of {load}, key")
+        if plain and keyed:
+            rate = INSTRUCTIONS_PER_S / keyed
+            rows.append([name, f"{keyed:,}", f"{plain:,}", rounded(rate),
+                         rounded(rate * size / 1e6)])
+    return table(["The leader's busiest thread", *OWN, "commits/s, estimated", "MB/s, estimated"],
+                 rows) + "\n" if rows else ""
+
+
 def counts_tables(run: Run) -> str:
     return (counts_table(run.today, "On disks, read on every node", COMPARED, OWN | PEER)
             + counts_table(run.today, "In memory, without readers", IN_MEMORY, OWN)
-            + f"Counted with {run.toolchain}.\n")
+            + ceiling_table(run.today) + f"Counted with {run.toolchain}.\n")
 
 
 def with_tables(page: str, record: Run) -> str:

@@ -3,9 +3,10 @@
 # latency.sh - `make latency`: the latency of the module on simulated networks and disks, beside
 # its physical limit and its goals. Documentation/performance.rst has the method.
 #
-#   latency.sh [WORD...]             prints the tables; fails if a load fails
+#   latency.sh [WORD...]             prints the tables; fails if a load fails, or needs half as much
+#                                    log space again as on record
 #   latency.sh --record [WORD...]    also updates the record, performance.rst and the README
-#   latency.sh --tap [WORD...]       runs the loads that have a goal, and prints TAP
+#   latency.sh --tap [WORD...]       runs the loads with a goal or such a record, and prints TAP
 #
 # A word selects a network (lan, cloud, wan), a system (ko, api for raft-etcd, libraft, etcd) or
 # loads, as in: latency.sh cloud ko 'writers-*' random. --help lists the loads.

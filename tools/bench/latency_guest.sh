@@ -20,11 +20,10 @@ network=$1 system=$2 KO_LOG=64M KO_RETAIN=0 BENCH_LIBRAFT=bench-libraft-trixie
 # etcd is usually faster if it rarely commits its database.
 ETCD_COMMITS=60s
 # These loads change the links for good, so latency_plan.py gives them a boot of their own.
-UNEVEN='jitter-*|bursts-*|kubernetes|distant|*drawn-*'
+UNEVEN='jitter-*|bursts-*|kubernetes|distant|blocks-*|*drawn-*'
 REALTIME_IO=/sys/module/raft/parameters/realtime_io
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
-DISTANT_TRIP=10000
 nodes=3 far_trip='' jitter=0 sigma=0 sector=512 seed=1
 # shellcheck disable=SC1090
 case $network in
@@ -33,6 +32,7 @@ lan) round_trip=200 link=10gbit durable=100 iops=0 mb_per_s=2000 fua=1 arrivals=
 cloud) round_trip=1000 link=10gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
 wan) round_trip=40000 link=1gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
 esac
+[[ $3 != blocks-* ]] || sector=4096
 # A request to etcd takes 20 ms to simulate, forty times as long as one to the module.
 samples=1500
 [ "$system" != etcd ] || samples=400
@@ -42,6 +42,9 @@ samples=1500
 mapfile -t NODES < <(seq $nodes)
 
 nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
+
+# own_trip LOAD: prints the round trip of a load that does not use the network's.
+own_trip() { if [ "$1" = distant ]; then echo 10000; else echo "${1#blocks-}"; fi; }
 
 disks() { # disks DURABLE_US IOPS MB_PER_S
 	local dir=/sys/module/model/parameters
@@ -86,7 +89,7 @@ cluster_up() {
 	zeroed*) preload=$RAFT_TOOLS/bench-zeroed.so ;;
 	shared-bulk-realtime) echo Y >$REALTIME_IO || return ;;
 	# Start on the slow links. Otherwise the load would also measure a change of route.
-	distant) for i in "${NODES[@]}"; do uplink "$i" $((DISTANT_TRIP / 2)) || return; done ;;
+	distant | blocks-*) for i in "${NODES[@]}"; do uplink "$i" $(($(own_trip "$1") / 2)) || return; done ;;
 	esac
 	disks 0 0 0
 	# Go's runtime polls every 20 us, so etcd keeps the default timer slack. With several threads, it
@@ -196,6 +199,7 @@ run_load() {
 	jitter-*) thinkers "${words[1]}" 256 "${@:2}" ;;
 	bursts-*) bursts "${words[@]:1:3}" "${@:2}" ;;
 	distant) poisson 1000 256 "${@:2}" ;;
+	blocks-*) thinkers 32 100 ;;
 	kubernetes) kubernetes ;;
 	round-trip) udp_round_trip ;;
 	durable-write) on "$leader" fsync "/lab/$leader" -n 200 ;;
@@ -234,6 +238,19 @@ run_load() {
 	esac
 }
 
+# with_log_bytes COMMAND...: adds the leader's log space per new entry to the command's JSON. Some
+# loads add no entry, or end without that node.
+with_log_bytes() {
+	local field room last result
+	raft_read g "$leader" log_room && room=$field && raft_read g "$leader" last && last=$field || return
+	result=$("$@") || return
+	if [[ $result == '{'* ]] && raft_read g "$leader" last 2>/dev/null && ((field > last)); then
+		last=$((field - last))
+		raft_read g "$leader" log_room && result="{\"log_bytes\":$(((room - field) / last)),${result#\{}"
+	fi
+	echo "$result"
+}
+
 # measure LOAD [OPTION]: the result counts only if the leader has stayed the same, or if it
 # reports the elections.
 measure() {
@@ -243,7 +260,7 @@ measure() {
 	# With this median and spread, a durable write still takes 1 ms on average.
 	[[ $1 != @(jitter-*|kubernetes) ]] || jitter=20 sigma=775 durable=741
 	[ "$1" != kubernetes ] || far_trip=2000
-	[ "$1" != distant ] || round_trip=$DISTANT_TRIP durable=100 iops=0
+	[[ $1 != @(distant|blocks-*) ]] || round_trip=$(own_trip "$1") durable=100 iops=0
 	[[ $1 != @(bulk-*|*-fast) ]] || iops=16000 mb_per_s=1000
 	[[ $1 != shared-* ]] || scheduler=mq-deadline durable=1000 mb_per_s=125
 	say "$network $system $*"
@@ -252,7 +269,7 @@ measure() {
 	disks $durable $iops $mb_per_s
 	[[ $1 != @($UNEVEN) ]] || uneven_links || die "cannot set up the links"
 	nap 0.2
-	result=$(run_load "$@") || result=''
+	if [ "$system" = ko ]; then result=$(with_log_bytes run_load "$@"); else result=$(run_load "$@"); fi || result=''
 	[[ $1 != @(sick|loss)-* ]] || heal
 	"${system}_find_leader" || result=''
 	[[ $leader == "$before" || $result == *elections* ]] || { say "the leader has changed"; result=''; }
@@ -290,7 +307,7 @@ measure_all() { # measure_all LOAD...
 	for load; do
 		# These loads need a new cluster: they depend on the log's contents or the congestion
 		# window.
-		[[ -z $leader || $previous == zeroed-drawn-* || $load != @(bursts-*|kubernetes|distant|writers-@(150|[2-9]00)|large*|snapshots|slow-disks|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
+		[[ -z $leader || $previous == zeroed-drawn-* || $load != @(bursts-*|kubernetes|distant|blocks-*|writers-@(150|[2-9]00)|large*|snapshots|slow-disks|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
 			cluster_down
 		[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
 		follower=$((leader % nodes + 1)) previous=$load

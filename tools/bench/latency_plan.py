@@ -4,6 +4,7 @@
 
 import argparse
 import dataclasses
+import re
 import sys
 from fnmatch import fnmatchcase
 
@@ -18,8 +19,8 @@ NO_LIBRAFT = ("ko", "api", "etcd")  # It serves clients only on the leader.
 
 @dataclasses.dataclass(frozen=True)
 class Load:
-    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms, p99_ms, slowdown or
-    elections from above, or mb_per_s or share from below."""
+    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms, p99_ms, slowdown,
+    elections or log_bytes from above, or mb_per_s or share from below."""
 
     title: str
     goal: float | None = None
@@ -108,6 +109,11 @@ UNEVEN = {
     "kubernetes": only_on("cloud", "Kubernetes-like writes", 9, ETCD_API, "p99_ms"),
     "distant": only_on("cloud", "random writes at 10 ms, 0.1 ms disk", 11, LIBRARIES, "p99_ms"),
 }
+# These need disks with 4 KiB blocks, on which a batch that is too small wastes the most log space.
+LARGE_BLOCKS = {
+    f"blocks-{us}": only_on("cloud", f"32 writers of 100 B at {us / 1000:g} ms, 4 KiB blocks", 400,
+                            ("ko",), "log_bytes") for us in (1500, 3000, 10000)
+}
 # latency_guest.sh runs them.  The first two check the model itself.
 LOADS = {
     "round-trip": Load("UDP round trip", 1.01, goal_on=tuple(NETWORKS), limit=READ),
@@ -185,6 +191,7 @@ LOADS = {
     "shared-bulk-snapshot-unthrottled": elections("libraftko's snapshot, unthrottled"),
     "shared-bulk-python-unthrottled": elections("a snapshot in Python, unthrottled"),
     **UNEVEN,
+    **LARGE_BLOCKS,
     **LIFECYCLE,
 }
 
@@ -192,6 +199,10 @@ LOADS = {
 LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read", "watch",
          "follower-watch", "keep-alive", "follower-keep-alive", "time-to-live", "large-256K",
          "large-1000K")
+
+# The loads with concurrent writers.  None of them compacts its log.
+CONCURRENT = (r"((used-)?writers|jitter)-(?!1$)\d+|random|pausing|distant|zeroed"
+              r"|(blocks|bulk)-.*|bursts-\d+-(?!1-).*")
 
 # The reason for each goal that is missed or barely met, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
@@ -206,6 +217,7 @@ KNOWN_LOSSES = {
     "wan ko random-reads": "Batching",
     "* ko zeroed-writers-200": "Batching",
     "* ko zeroed-pausing": "Batching",
+    "* ko distant": "Batching",
     "* api large-1000K": "Large commands",
     "wan ko zeroed-large": "Large commands",
     "* bursts-*": "Bursts",
@@ -223,6 +235,11 @@ def goal_of(network: str, system: str, name: str) -> float | None:
     load = LOADS[name]
     usual = load.goal if network in load.goal_on and system == load.systems[0] else None
     return load.goals.get(f"{network} {system}", usual)
+
+
+def counts_log(system: str, name: str) -> bool:
+    """Is the log space per command of this load guarded?  Its writers share disk writes."""
+    return system == "ko" and bool(re.fullmatch(CONCURRENT, name))
 
 
 def reason_for_miss(network: str, name: str) -> str:
@@ -249,9 +266,11 @@ def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
     for network in networks:
         for system in systems:
             loads = [name for name in names if runs_on(network, system, name)
-                     and (not goals or goal_of(network, system, name) is not None)]
+                     and (not goals or goal_of(network, system, name) is not None
+                          or counts_log(system, name))]
             needed = {*loads, *(LOADS[name].baseline for name in loads)}
-            for kind in LOADS.keys() - LIFECYCLE.keys() - UNEVEN.keys(), UNEVEN.keys():
+            apart = UNEVEN.keys(), LARGE_BLOCKS.keys()
+            for kind in set(LOADS).difference(LIFECYCLE, *apart), *apart:
                 if some := [name for name in LOADS if name in needed & kind]:
                     boots.append([network, system, *some])
             if needed & LIFECYCLE.keys():
@@ -265,7 +284,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("words", nargs="*", help="networks, systems, and patterns of loads")
     parser.add_argument("--peers", action="store_true", help="add libraft and etcd")
-    parser.add_argument("--goals", action="store_true", help="only the loads that have a goal")
+    parser.add_argument("--goals", action="store_true", help="only the loads that are guarded")
     parser.add_argument("--list", action="store_true", help="describe the loads")
     args = parser.parse_args()
     if args.list:

@@ -8,7 +8,8 @@ from typing import Any, NamedTuple
 
 from latency_pages import NETWORK, recorded
 from latency_plan import SYSTEMS
-from latency_results import INSTRUCTIONS_PER_S, Counts, Results, Row, instructions
+from count_report import INSTRUCTIONS_PER_S
+from latency_results import Counts, Results, Row, instructions
 
 WRITERS = (1, 2, 8, 32, 128)
 THINK_MS = 0.11

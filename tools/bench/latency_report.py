@@ -18,6 +18,8 @@ from rst import table, title  # noqa: E402
 
 # How far a known miss may exceed its record.
 TOLERANCE_PERCENT = 5
+# How far the log space of a command may exceed its record.
+LOG_GROWTH_PERCENT = 50
 
 
 def judged(row: Row, figures: Figures) -> float:
@@ -29,6 +31,8 @@ def with_unit(row: Row, value: float) -> str:
     unit = LOADS[row.load].judged
     if unit == "elections":
         return f"{value:.0f}"
+    if unit == "log_bytes":
+        return f"{value:,.0f} B of log"
     if unit == "mb_per_s":
         return f"{value:.0f} MB/s"
     return f"{ms(value)} ms" if unit.endswith("_ms") else f"{value:.2f}"
@@ -54,14 +58,26 @@ def goals(results: Results) -> Iterator[tuple[Row, Figures | None, float]]:
             yield row, figures, goal
 
 
+def log_space(results: Results, record: Results) -> Iterator[tuple[bool, str]]:
+    """For each load whose log space per command is on record: whether it is fine, and the claim."""
+    for row, figures in in_order(results):
+        recorded = record.get(row)
+        if recorded and recorded.log_bytes:
+            now = figures.log_bytes if figures else None
+            yield (now is not None and now < recorded.log_bytes * (1 + LOG_GROWTH_PERCENT / 100),
+                   f"{LOADS[row.load].title}, {NETWORKS[row.network]} ({now} B of log per command):"
+                   f" less than {LOG_GROWTH_PERCENT} % above the recorded {recorded.log_bytes} B")
+
+
 def print_tables(results: Results, counts: Counts) -> None:
     for network, name in NETWORKS.items():
         rows = [[row.load, SYSTEMS[row.system],
-                 *([ms(f.mean_ms), f"{f.ratio:.2f}", ms(f.p99_ms), rate(row, f, counts)] if f else
-                   ["failed", "", "", ""])]
+                 *([ms(f.mean_ms), f"{f.ratio:.2f}", ms(f.p99_ms), rate(row, f, counts),
+                    f"{f.log_bytes or ''}"] if f else ["failed", "", "", "", ""])]
                 for row, f in in_order(results) if row.network == network]
         if rows:
-            print(table([name, "system", "mean, ms", "/ limit", "p99, ms", "commits/s"], rows))
+            print(table([name, "system", "mean, ms", "/ limit", "p99, ms", "commits/s", "log, B"],
+                        rows))
     if shares := sick_table(results):
         print(shares)
     if wins := [cells for _, cells in peer_wins(results)]:
@@ -76,8 +92,11 @@ def print_tables(results: Results, counts: Counts) -> None:
 
 def guard(results: Results, record: Results) -> bool:
     """Prints TAP.  A known miss may stay as it is on record; all other goals must be met."""
-    print(f"1..{len(list(goals(results)))}")
-    passed = True
+    spaces = list(log_space(results, record))
+    print(f"1..{len(list(goals(results))) + len(spaces)}")
+    for ok, claim in spaces:
+        print(f"{'ok' if ok else 'not ok'} - {claim}")
+    passed = all(ok for ok, _ in spaces)
     for row, figures, bound in goals(results):
         claim = f"at {'least' if more_is_better(row) else 'most'} {with_unit(row, bound)}"
         reason, recorded = reason_for_miss(row.network, row.load), record.get(row)
@@ -114,6 +133,9 @@ def main() -> None:
         passed = guard(results, record)
     else:
         print_tables(results, counts)
+        for claim in (claim for ok, claim in log_space(results, record) if not ok):
+            print(f"missed: {claim}", file=sys.stderr)
+            passed = args.write
     if failed := [" ".join(row) for row, figures in results.items() if not figures]:
         sys.exit(f"these loads have failed: {', '.join(failed)}")
     if args.write:

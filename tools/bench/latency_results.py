@@ -8,15 +8,14 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from latency_plan import LOADS, NETWORKS, PEER_OF, SYSTEMS
+from count_report import INSTRUCTIONS_PER_S
+from latency_plan import LOADS, NETWORKS, PEER_OF, SYSTEMS, counts_log
 from rst import table
 
 # A smaller lead of a peer is a tie.
 TIE_PERCENT = 1
 # Now and then, libraft stalls for longer than this in a large burst.  That is no merit of ours.
 LIBRAFT_STALL_NS = 30_000_000
-# One core, at an instruction per cycle, for all three nodes and the client.
-INSTRUCTIONS_PER_S = 3_000_000_000
 # The loads of count_guest.sh that give a commit's instructions, with one writer and with more. Of
 # several loads, the most expensive one on record applies.
 COUNTED_AS = {
@@ -45,6 +44,7 @@ class Figures:
     elections: int | None = None
     flushes_per_s: int | None = None
     disk_bytes_per_s: int | None = None
+    log_bytes: int | None = None
 
 
 # A load that has failed has no figures.
@@ -84,7 +84,9 @@ def figures_of(result: dict[str, Any]) -> Figures | None:
                    round(result["done"] * result["size"] * 1e3 / result["elapsed_ns"])
                    if is_bulk else None, elections=result.get("elections"),
                    flushes_per_s=per_second(result, "disk_flushes"),
-                   disk_bytes_per_s=per_second(result, "disk_bytes"))
+                   disk_bytes_per_s=per_second(result, "disk_bytes"),
+                   log_bytes=result.get("log_bytes")
+                   if counts_log(result["system"], result["load"]) else None)
 
 
 def with_baseline(row: Row, results: Results) -> Figures | None:
