@@ -250,6 +250,7 @@ klog_since() { dmesg | awk -v mark="raft-test $1 begins" 'index($0, mark) { n = 
 
 # note_failure [WHAT]: records where the running test is: the file, line and source text of each
 # call, innermost first. The record goes to a file, because tests redirect and compare stderr.
+# shellcheck disable=SC2120 # the traps pass WHAT
 note_failure() {
 	local i file line text
 	[ -n "${FAILURE_NOTES:-}" ] || return 0

@@ -288,8 +288,9 @@ static void old_status(const struct raft *r, struct raft_status *st)
 		COPY(config_index), COPY(joint), COPY(catching_up), COPY(round), COPY(given_up),
 		COPY(given_up_why), COPY(given_up_index), COPY(transferring), COPY(lease_until),
 		COPY(read_rounds), COPY(n_peers),
-		SINCE_0_1_20261230(COPY(alarm.kind), COPY(alarm.node), COPY(alarm.detail), COPY(history),
-			      COPY(commit_hint), COPY(no_vote_until), COPY(fitness))
+		SINCE_0_1_20261230(COPY(alarm.kind), COPY(alarm.node), COPY(alarm.detail),
+				   COPY(history), COPY(commit_hint), COPY(no_vote_until),
+				   COPY(fitness))
 		SINCE_0_4(, COPY(quorum_full))
 	};
 	for (i = 0; i < old.n_peers; i++)

@@ -24,6 +24,6 @@ t_unit_wants_missing() {
 	grep -q 'systemctl start needy.service failed' "$TMP/said" || fail "up said: $(<"$TMP/said")"
 	at 1 'systemctl -q mask unwanted.service'
 	up_wanting unwanted.service
-	is "$(<"$TMP/said")" "" "the warnings about a masked unit"
+	is "$(output cat "$TMP/said")" "" "the warnings about a masked unit"
 }
 t "a wanted unit that cannot start is named, and keeps no other from starting" t_unit_wants_missing 1
