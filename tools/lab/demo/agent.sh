@@ -19,6 +19,8 @@ RAFT_DIR=/lab/raft TMP=/lab
 prepare() {
 	mount -t ext4 /dev/vda /lab || return
 	mkdir -p "$RAFT_DIR"
+	# machine.sh never syncs these files, and a power-off can leave them filled with zeros.
+	rm -f "$TMP"/node*.fstab
 	if [ $# = 1 ]; then
 		lab_node_up "$1" || return
 		ns() { shift; "$@"; }
