@@ -51,12 +51,16 @@ cases tests/module/run.sh -
 cases tests/module/suites/nginx-guest.sh nginx
 cases tests/released/distinct.py -
 cases tests/released/interface.sh -
+docs tests/api_page.py -
 docs tests/etcd/machines.py etcd-nodes
 docs tests/etcd/operations.py etcd
+docs tests/library/run.sh tools
 docs tests/module/suites/containers.sh containers
 docs tests/module/suites/keepalived-guest.sh keepalived
 docs tests/module/suites/languages.sh languages
 docs tests/module/suites/nginx-guest.sh nginx
+docs tests/module/suites/postgresql-guest.sh postgresql
+docs tests/module/suites/prometheus-guest.sh prometheus
 docs tests/module/suites/readme.sh readme
 docs tests/module/suites/shell.sh readme
 docs tests/module/suites/starved-irq.sh preempt-rt
@@ -66,6 +70,7 @@ docs tests/released/distinct.py old-tests
 docs tests/runbooks/operator.sh runbooks
 docs tests/server/run.sh server
 docs tests/tools/commands.sh tools
+docs tests/tools/deb-bare.sh deb
 docs tests/tools/documents.sh tools
 docs tests/tools/licences.sh tools
 docs tests/tools/page.sh scenarios
@@ -78,13 +83,14 @@ docs tools/lab/lib.sh -
 docs tools/sim/picture.py -
 etcd tests/module/suites/history.sh histories upgrade
 harness tests/module/suites/bench-hosts.sh bench-hosts
+ports tests/tools/deb-bare.sh deb
 released tests/module/mutants.sh module-mutants
 released tests/runbooks/run.sh runbooks
 released tools/bench/count.sh count
 scenarios tests/coverage/run.sh -
 scenarios tests/mutants/draw.py mutants
 scenarios tests/mutants/paper.sh mutants
-scenarios tests/released/run.sh released
+scenarios tests/released/select.sh released
 scenarios tests/scenarios/list.sh scenarios mutants module-um
 scenarios tests/tools/page.sh scenarios
 scenarios tools/sim/mutants.sh mutants
