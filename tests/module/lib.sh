@@ -63,6 +63,9 @@ refused() {
 	grep -qE "$regex" "$TMP/err" || fail "$* said '$(cat "$TMP/err")', not /$regex/"
 }
 
+# succeeds_saying REGEX CMD...: CMD succeeds, with a warning or a note on stderr.
+succeeds_saying() { refused 0 "$@"; }
+
 # all_succeed PID...: waits for each job, because wait returns at most the last job's status.
 all_succeed() { local pid; for pid; do wait "$pid" || fail "a job exited with $?"; done; }
 

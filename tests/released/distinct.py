@@ -36,6 +36,8 @@ def current_files():
 
 
 def code(text):
+    # Since 0.8, "refused 0" has a name of its own. The test is still the same.
+    text = text.replace("succeeds_saying ", "refused 0 ")
     return re.sub(r"(?m)^\s*#.*\n|(\t+|(?<={) )# .*", "", text)
 
 

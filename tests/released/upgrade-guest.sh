@@ -222,7 +222,7 @@ t_token() {
 	lead 1
 	refused 2 'choose an unused one with --node' with_token 4 10.77.0.2
 	refused 1 'node 1 runs a version without --replace' with_token 4 10.77.0.3 --replace 2
-	refused 0 'does not tell its log size' ctl 4 join g 10.77.0.2 --node 4 --token-file "$TMP/token"
+	succeeds_saying 'does not tell its log size' ctl 4 join g 10.77.0.2 --node 4 --token-file "$TMP/token"
 	with_token 5 10.77.0.3 --witness
 	is "$(ctl 1 member list g | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter 4 voter 5 witness" "the members"
 }
@@ -332,7 +332,7 @@ t_backup_file() {
 	fi
 	refused 1 'has format 2, expected 1: upgrade raftctl' ctl 3 restore g "$TMP/sessions"
 	programs 3 today
-	refused 0 'warning: .*lacks the sessions' ctl 3 restore g "$TMP/backup.1"
+	succeeds_saying 'warning: .*lacks the sessions' ctl 3 restore g "$TMP/backup.1"
 }
 t "each version restores the other's backup file, or refuses one whose sessions it would lose" t_backup_file
 

@@ -31,7 +31,7 @@ t_container() {
 		refused 1 "$network.*groups$" contained 2 "$minor" $command
 	done
 
-	refused 0 "$network" contained 2 "$minor" raftctl status
+	succeeds_saying "$network" contained 2 "$minor" raftctl status
 	is "$(<"$TMP/out")" "no groups here" "the status in a private network"
 	refused 4 "$network" contained 2 "$minor" raftctl propose -g g 5
 	is "$("$RAFT_TOOLS/raftctl" status 2>&1)" "no groups here" "the status in the host's network"
@@ -73,7 +73,7 @@ t_container_device() {
 	host_ctl resize "$RAFT_DIR/a.conf" 16M --force | grep 'example-total (pid'
 
 	host_ctl down a
-	refused 0 'group is stopped' inside status
+	succeeds_saying 'group is stopped' inside status
 	no_false_advice status
 	refused 4 'group is stopped' inside propose -g a x
 	no_false_advice propose

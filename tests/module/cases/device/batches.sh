@@ -153,7 +153,7 @@ t_no_snapshot_files() {
 	truncate -s 1M "$TMP/small"
 	disk=$(losetup --find --show "$TMP/small")
 	RAFT_LOG=$disk cluster g 1
-	refused 0 'needs Snapshots = PATH' ctl 1 checkconf "$RAFT_DIR/g.conf"
+	succeeds_saying 'needs Snapshots = PATH' ctl 1 checkconf "$RAFT_DIR/g.conf"
 	seq -f %04000g 300 | refused 1 'log is full' propose g 1 -q
 	status_says 1 'FULL .*no snapshot files.*restart it with Snapshots = PATH'
 	refused 1 'no snapshot files' ctl 1 set g RetainEntries=10

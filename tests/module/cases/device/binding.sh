@@ -30,7 +30,7 @@ t_unnamed() {
 	unnamed=$!
 	is "$(total 1 1)" 2 "the total"
 	no_warning "beside no other group"
-	refused 0 'g: warning: .*without naming it.*/dev/raft-NAME/log' on_machine 1 'raftctl create second --log-size 1M --force'
+	succeeds_saying 'g: warning: .*without naming it.*/dev/raft-NAME/log' on_machine 1 'raftctl create second --log-size 1M --force'
 	klog_gets 'g: a program uses this group without naming it'
 	status_says 1 'WARNING  a program uses this group without naming it'
 	is "$(grep -oh '[a-z-]* (pid.*' "$TMP/err" "$TMP/page" | uniq -c | xargs)" "2 example-total (pid $unnamed)" "the programs"

@@ -34,7 +34,7 @@ t_tail_beyond_end() {
 	lags=$((leader % 3 + 1))
 	last=$(ctl $lags propose one)
 	is "$(errors tail_from $lags $((last + 1)))" "" "the warnings at the end of the log"
-	refused 0 "the log ends at index $last" tail_from $lags $((last + 2))
+	succeeds_saying "the log ends at index $last" tail_from $lags $((last + 2))
 	is "$(output cat "$TMP/out")" "" "stdout"
 
 	# This node still knows a leader, but cannot tell that the index exists.
@@ -49,7 +49,7 @@ t_tail_after_retention() {
 	cluster g 1 RetainEntries=10
 	lines old 200 | propose g 1 -q
 	until_true at_least 1 first 100
-	refused 0 'the commands up to [0-9]+ are gone' tail_from 1 1
+	succeeds_saying 'the commands up to [0-9]+ are gone' tail_from 1 1
 }
 t "raftctl tail does not claim that retention keeps commands in a snapshot" t_tail_after_retention 1
 

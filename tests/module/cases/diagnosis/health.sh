@@ -15,7 +15,7 @@ t_health() {
 	last=$(raft_get g "$leader" last)
 	for i in 1 2 3; do passes $i; done
 	is "$(<"$TMP/health") $(raft_get g "$leader" last)" "g: healthy $last" "the answer and the log"
-	refused 0 "only the leader, node $leader" ctl $follower health --strict
+	succeeds_saying "only the leader, node $leader" ctl $follower health --strict
 	# Each of these checks begins before the status shows the fault.
 	raft_down g $follower
 	unhealthy "$leader" $follower 'SILENT' --strict --timeout 600ms
@@ -43,7 +43,7 @@ t_health_cluster() {
 		# The check begins while the leader still lists node 3.
 		raft_down g 3
 		unhealthy $i 3 'SILENT' --cluster --timeout 3s
-		[ $i = 1 ] || refused 0 'use --cluster' ctl $i health --strict
+		[ $i = 1 ] || succeeds_saying 'use --cluster' ctl $i health --strict
 		raft_up g 3
 	done
 	raft_down g 5
@@ -53,8 +53,8 @@ t "--cluster fails on every member beside a stopped voter, where --strict passes
 
 t_health_cluster_limits() {
 	RAFT_ET=8s cluster g 2
-	refused 0 'fewer than three voters' ctl "$leader" health --cluster --json
-	refused 0 'fewer than three voters' ctl $((3 - leader)) health --cluster
+	succeeds_saying 'fewer than three voters' ctl "$leader" health --cluster --json
+	succeeds_saying 'fewer than three voters' ctl $((3 - leader)) health --cluster
 	unhealthy $((3 - leader)) $((3 - leader)) 'NO STATUS' --cluster --timeout 5s
 	passes $((3 - leader)) --cluster --timeout "$(grep -oP 'of \K\d+ms' "$TMP/health")"
 }

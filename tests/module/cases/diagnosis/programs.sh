@@ -13,7 +13,7 @@
 
 may_stop() { passes "$1" --may-stop "${@:2}"; is "$(<"$TMP/health")" "g: may stop" "the answer of node $1"; }
 quietly() { is "$(errors "$@")" "" "the warnings of $*"; }
-only_warns() { refused 0 'this machine has none' passes "$1" --programs; }
+only_warns() { succeeds_saying 'this machine has none' passes "$1" --programs; }
 
 # two_servers OPTION...: node 1 has the service, node 2 is its standby, and node 3 has no keeper.
 two_servers() {
@@ -45,7 +45,7 @@ t_checks_service() {
 	unhealthy 1 1 'NO STANDBY' --may-stop
 	passes 1 --cluster
 	for i in 2 3; do may_stop $i; done
-	refused 0 'no other node is fit' ctl 3 lead g --status
+	succeeds_saying 'no other node is fit' ctl 3 lead g --status
 	is "$(<"$TMP/out")" "$holder_line" "the line for scripts"
 
 	unhealthy 1 3 'SILENT' --may-stop --timeout 10s &
@@ -80,7 +80,7 @@ t "the status of a node without the service does not read a shared log from the 
 t_checks_program() {
 	cluster g 3
 	two_servers --check 'test $NODE = 1' -- sleep infinity
-	refused 0 'only a move proves it' may_stop 1
+	succeeds_saying 'only a move proves it' may_stop 1
 	kill "${keeper[1]}"
 	unhealthy 1 1 'NO SERVICE' --may-stop
 }
@@ -90,7 +90,7 @@ t_checks_crash_loop() {
 	cluster g 3
 	two_servers -- sleep infinity
 	quietly passes 2 --programs
-	refused 0 'without --check' may_stop 2
+	succeeds_saying 'without --check' may_stop 2
 	kill "${keeper[@]}"
 	wait "${keeper[@]}" || :
 	two_servers --check true -- sleep infinity
@@ -105,7 +105,7 @@ t_checks_hook() {
 	kill "${keeper[@]}"
 	wait "${keeper[@]}" || :
 	two_servers --post-up 'test $NODE = 1'
-	refused 0 'program or hook, so only a move proves it' may_stop 1
+	succeeds_saying 'program or hook, so only a move proves it' may_stop 1
 	kill "${keeper[1]}"
 	until_true state_is 1 degraded
 	unhealthy 1 1 'NO SERVICE|NO STANDBY' --may-stop
@@ -119,7 +119,7 @@ t_checks_addresses() {
 	kill "${keeper[2]}"
 	wait "${keeper[2]}" || :
 	hold 2 --address 10.77.0.101/24%eth0
-	for check in --programs --may-stop; do refused 0 'other addresses here' passes 2 $check --timeout 30s; done
+	for check in --programs --may-stop; do succeeds_saying 'other addresses here' passes 2 $check --timeout 30s; done
 	quietly ctl 2 metrics
 	quietly ctl 2 status g
 	kill "${keeper[2]}"
@@ -131,7 +131,7 @@ t_checks_addresses() {
 
 	ip -n n4 address add 10.88.0.100/24 dev eth1
 	RAFT_PATIENCE=200 keeper_says 1 'address conflict'
-	for check in --programs --may-stop; do refused 0 'another machine answers' passes 1 $check; done
+	for check in --programs --may-stop; do succeeds_saying 'another machine answers' passes 1 $check; done
 }
 t "both checks warn of a standby with other addresses, and of an address conflict" t_checks_addresses 4
 
@@ -141,7 +141,7 @@ t_checks_shared_group() {
 	for i in 1 2 3; do ns $i "$RAFT_TOOLS/example-total" g & done
 	two_servers
 	kill "${keeper[2]}"
-	refused 0 'can pass for a standby' may_stop 1
+	succeeds_saying 'can pass for a standby' may_stop 1
 	quietly passes 1 --programs
 	quietly may_stop 3
 }
@@ -158,8 +158,8 @@ t_checks_other_user() {
 	chmod 644 /dev/raft
 	install "$RAFT_TOOLS/raftctl" "$TMP"
 	refused 1 'NO PROGRAM' on 2 health g --programs '>&2'
-	refused 0 'has none$' on 3 "$check"
-	refused 0 'a disabled one that only root can see' \
+	succeeds_saying 'has none$' on 3 "$check"
+	succeeds_saying 'a disabled one that only root can see' \
 		on_machine 2 "setpriv --reuid 65534 --regid 65534 --clear-groups $TMP/raftctl $check"
 }
 t "--programs tells a user who is not root that it cannot see a disabled service" t_checks_other_user
@@ -172,8 +172,8 @@ t_checks_compacted() {
 		sleep 1
 	done
 	reports 2 unknown
-	refused 0 'does not prove that raftctl lead runs' passes 2 --programs
-	refused 0 'does not prove that raftctl lead runs' may_stop 2
+	succeeds_saying 'does not prove that raftctl lead runs' passes 2 --programs
+	succeeds_saying 'does not prove that raftctl lead runs' may_stop 2
 	quietly passes 1 --programs
 	only_warns 3
 	# The third machine is replaced, in a group that also has other commands.

@@ -14,10 +14,10 @@ t_lead_saved() {
 	rm -rf /run/raft
 	cluster g 1
 	refused 1 'no service is saved' lead_on 1 --show
-	refused 0 'check: /nowhere/check: No such file' lead_on 1 --enable --post-up true --check '/nowhere/check -q'
-	refused 0 'only bash has /dev/tcp' lead_on 1 --enable --post-up true --check '</dev/tcp/127.0.0.1/80'
+	succeeds_saying 'check: /nowhere/check: No such file' lead_on 1 --enable --post-up true --check '/nowhere/check -q'
+	succeeds_saying 'only bash has /dev/tcp' lead_on 1 --enable --post-up true --check '</dev/tcp/127.0.0.1/80'
 	(cd "$TMP" && touch check.log && lead_on 1 --enable --post-up true --check 'true >./check.log')
-	refused 0 'post-up: /etc/passwd: Permission denied' lead_on 1 --enable --post-up '/etc/passwd>/dev/null'
+	succeeds_saying 'post-up: /etc/passwd: Permission denied' lead_on 1 --enable --post-up '/etc/passwd>/dev/null'
 	is "$(errors lead_on 1 --enable --post-up '/bin/tru?' --pre-down /bin/true)" "" "warnings about hooks that work"
 	lead_on 1 --enable --stop 1s --addr 10.77.0.100/24%eth0 -- printf '[%s]' "${words[@]}"
 	is "$(stat -c '%U %a' "$file")" "root 600" "the file"
@@ -59,8 +59,8 @@ t_lead_differs() {
 	hold 3 --check true
 	keeper_says 2 "differ from node 1's: --stop is 4000 ms there, and 5000 ms here"
 	keeper_says 3 'only this node has --check'
-	refused 0 'only this node has --check' ctl 3 lead g --status
-	refused 0 'other addresses' lead_on 2 --enable --address 10.88.0.101/24%eth1
+	succeeds_saying 'only this node has --check' ctl 3 lead g --status
+	succeeds_saying 'other addresses' lead_on 2 --enable --address 10.88.0.101/24%eth1
 }
 t "a node says so if its settings differ from the leader's" t_lead_differs 4
 
@@ -96,7 +96,7 @@ t_lead_edited() {
 	under_systemd "$enable"
 	is "$(<"$TMP/pid")" "$first" "the keeper after a repeated command"
 	echo 'address = 10.77.0.101/24%eth0' >>"$TMP/node1/etc/g.lead"
-	refused 0 'has changed' lead_on 1 --show
+	succeeds_saying 'has changed' lead_on 1 --show
 	shown=$(<"$TMP/out")
 	under_systemd "$shown"
 	until_true has_address 1 10.77.0.101 || fail "the edited options are not applied"

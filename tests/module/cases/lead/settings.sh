@@ -58,11 +58,11 @@ t_lead_check_quorum() {
 	is "$(errors ctl 1 set plain CheckQuorum=off)" "" "the warnings without a service"
 	service_up
 	standby=$((first % 3 + 1))
-	refused 0 'warning: CheckQuorum = off ends' ctl $standby set g CheckQuorum=off
+	succeeds_saying 'warning: CheckQuorum = off ends' ctl $standby set g CheckQuorum=off
 	keeper_says $standby 'CheckQuorum is off'
-	refused 0 'warning: CheckQuorum is off' ctl $standby lead g --status
+	succeeds_saying 'warning: CheckQuorum is off' ctl $standby lead g --status
 	raft_conf g 3 CheckQuorum=off
-	for i in $(others 3 $standby); do refused 0 'warning: CheckQuorum = off ends' ctl "$i" sync "$RAFT_DIR/g.conf"; done
+	for i in $(others 3 $standby); do succeeds_saying 'warning: CheckQuorum = off ends' ctl "$i" sync "$RAFT_DIR/g.conf"; done
 	sleep 10
 	for i in 1 2 3; do refused 1 'CheckQuorum is off' ctl $i lead g --status; done
 	for i in 1 2 3; do is "$(errors ctl $i set g CheckQuorum=on)" "" "the warnings on node $i"; done

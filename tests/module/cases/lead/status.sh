@@ -20,7 +20,7 @@ t_conflict() {
 	ip -n n2 addr add 10.88.0.100/24 dev eth1
 	keeper_says 1 'conflict: besides node 1, the machine 02:00:00:00:00:02 answers for 10.88.0.100'
 	until_true warns 1 'address conflict' || fail "the status has no warning"
-	refused 0 'address conflict' ctl 1 lead g --status
+	succeeds_saying 'address conflict' ctl 1 lead g --status
 	alert_fires 1 RaftAddressConflict group=g
 	is "$(holder | xargs) $(n_starts)" "1 2 1" "the holders and the starts"
 	ip -n n2 addr del 10.88.0.100/24 dev eth1
@@ -67,13 +67,13 @@ t_conflict_enable() {
 	client_net_up
 	cluster g 3
 	ip -n n4 addr add 10.88.0.100/24 dev eth1
-	refused 0 'conflict: the machine 02:00:00:00:00:04 already answers' enable_on 2 "${ADDRESSES[@]}"
+	succeeds_saying 'conflict: the machine 02:00:00:00:00:04 already answers' enable_on 2 "${ADDRESSES[@]}"
 	hold 1
 	reports 2 running
-	refused 0 'conflict: the machines .* both answer' enable_on 2 "${ADDRESSES[@]}"
+	succeeds_saying 'conflict: the machines .* both answer' enable_on 2 "${ADDRESSES[@]}"
 	ip -n n4 addr del 10.88.0.100/24 dev eth1
 	is "$(errors enable_on 2 "${ADDRESSES[@]}")" "" "the warnings if only the holder answers"
-	refused 0 'its network is on eth1: is eth0 the right interface' enable_on 2 "${ADDRESSES[@]/eth1/eth0}"
+	succeeds_saying 'its network is on eth1: is eth0 the right interface' enable_on 2 "${ADDRESSES[@]/eth1/eth0}"
 	grep -q 'node 1 has it, but does not answer here' "$TMP/err" || fail "--enable says $(<"$TMP/err")"
 }
 t "--enable warns of another holder, and of a wrong interface" t_conflict_enable 4
@@ -98,14 +98,14 @@ t_arp_ignore() {
 	ns 1 sysctl -qw net.ipv4.conf.all.arp_ignore=2
 	keepers_up 1 "${apart[@]}"
 	reports 1 running
-	refused 0 '10.99.0.100.*arp_ignore is 2' enable_on 1 "${ADDRESSES[@]}" "${apart[@]}"
+	succeeds_saying '10.99.0.100.*arp_ignore is 2' enable_on 1 "${ADDRESSES[@]}" "${apart[@]}"
 	is "$(grep -c arp_ignore "$TMP/err")" 1 "the addresses with a warning"
 	answers_arp 10.88.0.100 || fail "an address without a warning is silent"
 	ns 1 sysctl -qw net.ipv4.conf.all.arp_ignore=1
 	answers_arp 10.99.0.100 || fail "the advice does not help"
 	is "$(errors enable_on 1 "${apart[@]}")" "" "the warnings after the advice"
 	ns 1 sysctl -qw net.ipv4.conf.eth1.arp_ignore=8
-	refused 0 '10.88.0.100.*arp_ignore is 8' enable_on 1 "${ADDRESSES[@]}"
+	succeeds_saying '10.88.0.100.*arp_ignore is 8' enable_on 1 "${ADDRESSES[@]}"
 }
 t "--enable warns of exactly the addresses that arp_ignore silences" t_arp_ignore 4
 

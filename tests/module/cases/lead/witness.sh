@@ -10,7 +10,7 @@ t_lead_beside_witness() {
 	create
 	joins 2
 	joins 3 --witness
-	refused 0 'prefer an ordinary third node' on 1 lead g --enable -- sleep 1d
+	succeeds_saying 'prefer an ordinary third node' on 1 lead g --enable -- sleep 1d
 	stop 2
 	ctl 1 propose missed
 	! status_has 1 WAITING || fail "a group with a leader is said to wait"

@@ -48,7 +48,7 @@ t_renumber_all() {
 	refused 1 'raftctl renumber' ctl 1 member address g 2=10.88.0.2:7000
 	refused 1 'raftctl renumber g' boot 2
 	sed -i s/10.77/10.88/ "$TMP/node3/etc/g.conf"
-	refused 0 'log has node 3 at 10.77.0.3:7000.*renumber g 3=10.88.0.3' on 3 checkconf g
+	succeeds_saying 'log has node 3 at 10.77.0.3:7000.*renumber g 3=10.88.0.3' on 3 checkconf g
 	boot 3
 	status_says 3 'is a copy of node 3, stop it'
 	status_says 3 'raftctl renumber g 3=10.88.0.3:7000'
@@ -124,7 +124,7 @@ t_renumber_port_family() {
 	addresses_logged 10.77.0.1:7001 1
 	via=10.77.0.1:7001 joins 2 --address 10.77.0.2:7000
 	refused 1 'node 2 still answers at 10.77.0.2:7000' renumber 2=10.77.0.2:7002 1
-	refused 0 'restart the programs' renumber 2=10.77.0.2:7002 2
+	succeeds_saying 'restart the programs' renumber 2=10.77.0.2:7002 2
 	renumber 2=10.77.0.2:7002 1
 	addresses_logged '10.77.0.1:7001 10.77.0.2:7002' 1 2
 	# Move to IPv6 while both machines still have their IPv4 addresses.

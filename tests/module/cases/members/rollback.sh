@@ -47,7 +47,7 @@ stays_stopped() {
 	until_true is_marked "$1" || fail "raftdump says: $(<"$TMP/dump")"
 	stop "$1"
 	"$RAFT_TOOLS/raftdump" --json "$(log_of "$1")" | grep '"rolled_back": *true' >/dev/null
-	refused 0 'stays FAILED.*vm-snapshot.rst' boot "$1"
+	succeeds_saying 'stays FAILED.*vm-snapshot.rst' boot "$1"
 	restart "$1"
 	status_says "$1" 'FAILED .invariant: rolled back'
 	! ctl "$1" tail g --no-follow || fail "the marked log is served"
@@ -111,7 +111,7 @@ t_rollback_last_log() {
 	stops_itself 3
 	stop 1 2 3
 	! is_marked 1 || fail "a sound log is marked"
-	refused 0 'its commands may be wrong' on 3 recover g --create --yes-i-lost-the-majority
+	succeeds_saying 'its commands may be wrong' on 3 recover g --create --yes-i-lost-the-majority
 	ctl 3 propose again
 	[[ $(raft_log g 3 | xargs) == kept*again ]] || fail "the log: $(raft_log g 3)"
 	! is_marked 3 || fail "the recovered log is marked"
@@ -216,8 +216,8 @@ t_nonlocal_bind() {
 	create --force 2>"$TMP/err"
 	! grep nonlocal "$TMP/err" || fail "a warning about the machine's own address"
 	cp -a "$TMP/node1" "$TMP/node2"
-	refused 0 'no interface has 10.77.0.1:7000.*ip_nonlocal_bind' boot 2
+	succeeds_saying 'no interface has 10.77.0.1:7000.*ip_nonlocal_bind' boot 2
 	wipe 2
-	refused 0 'no interface has 10.77.0.22:7000' on 2 create g --force --log-size 1M --address 10.77.0.22
+	succeeds_saying 'no interface has 10.77.0.22:7000' on 2 create g --force --log-size 1M --address 10.77.0.22
 }
 t "up and create warn of a copy or a typo that ip_nonlocal_bind lets through" t_nonlocal_bind 2

@@ -268,16 +268,16 @@ t_backup_keeps() {
 	ctl 1 propose second
 	backup_at 1
 	is "$(echo "$BACKUP"*)" "$BACKUP" "the files of one group"
-	refused 0 'later entries, which is now in .*kept-1' backup_at 3 --local
+	succeeds_saying 'later entries, which is now in .*kept-1' backup_at 3 --local
 
 	# Create a new group with the same id and a longer log.
 	raft_down g 1 2 3
 	rm "$RAFT_DIR"/g.?.*
 	cluster g 1
 	lines new 20 | propose g 1 -q
-	refused 0 'another group, which is now in .*kept-2' backup_at 1
+	succeeds_saying 'another group, which is now in .*kept-2' backup_at 1
 	spoil "$BACKUP" 400
-	refused 0 'unreadable backup, which is now in .*kept-3' backup_at 1
+	succeeds_saying 'unreadable backup, which is now in .*kept-3' backup_at 1
 	backup_has "no snapshot, 20 commands"
 	BACKUP=$BACKUP.kept-1 backup_has "no snapshot, 2 commands"
 	BACKUP=$BACKUP.kept-2 backup_has "no snapshot, 1 command"

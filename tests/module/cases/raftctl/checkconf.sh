@@ -13,7 +13,7 @@ both_refuse() {
 	refused "$1" . ctl 1 up "$TMP/g.conf"
 }
 # check_warns 'REGEX' 'SED': checkconf must accept the edited file with a warning.
-check_warns() { variant "$2"; refused 0 "warning: .*$1" ctl 1 checkconf "$TMP/g.conf"; }
+check_warns() { variant "$2"; succeeds_saying "warning: .*$1" ctl 1 checkconf "$TMP/g.conf"; }
 # not_yet 'WARNING' CODE 'ERROR' 'SED': checkconf only warns, but --strict and up must refuse.
 not_yet() {
 	check_warns "$1" "$4"
@@ -73,10 +73,10 @@ t "checkconf refuses whatever a start refuses" t_checkconf 2
 t_checkconf_early() {
 	raft_conf g 1 -s 1M Id=4711
 	on_machine 2 "cp $RAFT_DIR/g.conf /etc/raft"
-	refused 0 'warning: .*address yet' on_machine 2 'raftctl checkconf g'
+	succeeds_saying 'warning: .*address yet' on_machine 2 'raftctl checkconf g'
 	refused 2 . on_machine 2 'raftctl checkconf g --strict'
 	sed -i '1a Node = 1' "$TMP/node2/etc/g.conf"
-	refused 0 'warning: .*address yet' on_machine 2 'raftctl checkconf g'
+	succeeds_saying 'warning: .*address yet' on_machine 2 'raftctl checkconf g'
 	refused 1 'not one of this network' on_machine 2 'raftctl checkconf g --strict'
 	"$RAFT_TOOLS/raftmklog" --group 1 --node 1 --size 1M "$RAFT_DIR/g.1.log"
 	refused 1 'another group' on_machine 2 'raftctl checkconf g'

@@ -274,7 +274,7 @@ t_join_common_file() {
 	joins 5
 	members_are 4 "1 voter 2 voter 3 voter 4 voter 5 voter"
 
-	refused 0 'Delete it, and set Node = 1 and Listen = 10.77.0.1:7000' ctl 1 sync "$RAFT_DIR/g.conf"
+	succeeds_saying 'Delete it, and set Node = 1 and Listen = 10.77.0.1:7000' ctl 1 sync "$RAFT_DIR/g.conf"
 	sed '/^\[Peer/,$d; s/^\[Group.*/&\nNode = 1\nListen = 10.77.0.1:7000/' "$RAFT_DIR/g.conf" >"$TMP/g.conf"
 	is "$(output ctl 1 sync "$TMP/g.conf" 2>&1)" "" "sync, after following the advice"
 	stop 1

@@ -136,7 +136,7 @@ t_guard_sessions() {
 	# With a retention limit, a restore drops the client sessions instead of appending entries
 	# that close them. A member with an older module would count those entries toward the limit,
 	# and so drop commands too early.
-	refused 0 'session and number 0' on 2 restore g "$TMP/backup" --force
+	succeeds_saying 'session and number 0' on 2 restore g "$TMP/backup" --force
 	sleep 3
 	for i in 1 2; do
 		has_log $i "plain number-1 number-2"

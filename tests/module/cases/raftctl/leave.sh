@@ -92,12 +92,12 @@ t "a node that has missed its removal leaves only if the leader proves the commi
 
 t_leave_force() {
 	three
-	refused 0 'the others were not told' on 3 leave g --force
+	succeeds_saying 'the others were not told' on 3 leave g --force
 	has_left 3
 	members_are 1 "1 voter 2 voter 3 voter"
 	stays 2 1 'too few voters'
 	ctl 1 propose kept
-	refused 0 'the others have no quorum' on 2 leave g --force
+	succeeds_saying 'the others have no quorum' on 2 leave g --force
 	# Undo the leave, as an operator would after running it on the wrong machine.
 	on_machine 2 'for dir in /etc/raft /var/lib/raft; do mv $dir/g.left-*/* $dir; done'
 	boot 2
@@ -113,7 +113,7 @@ t_leave_force() {
 	stays 3 1 'log file was deleted' --force
 	on 3 leave g | grep -x 'Did not find /var/lib/raft/g.log.'
 	stop 2
-	refused 0 'the others have no quorum' on 2 leave g --force
+	succeeds_saying 'the others have no quorum' on 2 leave g --force
 }
 t "--force changes no member, warns, can be undone, and spares a deleted log" t_leave_force
 

@@ -31,7 +31,7 @@ t_log_copied() {
 	boot 1
 	stop 1
 	log_at "$TMP/typo.log"
-	refused 0 'whole.log, which has entries' on 1 up g
+	succeeds_saying 'whole.log, which has entries' on 1 up g
 	stop 1
 	log_at "$TMP/whole.log"
 	boot 1
@@ -153,8 +153,8 @@ t_log_unmounted() {
 	stop 1 2 3
 	for i in 1 2 3; do
 		unmount_disk $i
-		refused 0 'the unit will not start' on $i checkconf g --strict
-		refused 0 'warning: .*is its file system mounted' on $i up g
+		succeeds_saying 'the unit will not start' on $i checkconf g --strict
+		succeeds_saying 'warning: .*is its file system mounted' on $i up g
 	done
 	sleep 5
 	stop 1 2 3

@@ -24,7 +24,7 @@ t_create_retain_sizes() {
 	refused 2 'three quarters' create --retain 800K
 	refused 2 'option' on 1 restore g /dev/null --retain 1M
 	untouched 1
-	refused 0 'bytes, not commands' on 1 create g --force --retain 10000
+	succeeds_saying 'bytes, not commands' on 1 create g --force --retain 10000
 	is "$(ctl 1 show g log_size)" $((64 << 20)) "the log for a small limit"
 	wipe 1
 	on 1 create g --force --retain 50M
@@ -34,7 +34,7 @@ t "the log size follows --retain, and a bad limit leaves nothing" t_create_retai
 
 t_create_capacity() {
 	local n
-	refused 0 'small commands fit.*--retain' create --force
+	succeeds_saying 'small commands fit.*--retain' create --force
 	n=$(grep -oP 'about \K\d+' "$TMP/err")
 	seq $((n * 9 / 10)) | propose g 1 -q -J 1
 	seq $((n / 4)) | refused 1 full propose g 1 -q -J 1
@@ -43,7 +43,7 @@ t "a plain create says how many commands fit" t_create_capacity 1
 
 t_create_retained_count() {
 	local n kept
-	refused 0 'small commands are retained' create --force --retain 512K --log-size 4M
+	succeeds_saying 'small commands are retained' create --force --retain 512K --log-size 4M
 	n=$(grep -oP 'about \K\d+' "$TMP/err")
 	seq $((n * 6)) | propose g 1 -q -J 1
 	sleep 5
@@ -54,7 +54,7 @@ t "create --retain says how many commands are retained" t_create_retained_count 
 
 t_set_retention_lapses() {
 	create --force
-	refused 0 'until the node restarts.*/etc/raft/g.conf' on 1 set g RetainEntries=10
+	succeeds_saying 'until the node restarts.*/etc/raft/g.conf' on 1 set g RetainEntries=10
 	is "$(output on 1 set g Priority=1 2>&1)" "" "the output for another setting"
 	echo 'RetainEntries = 20' >>"$TMP/node1/etc/g.conf"
 	is "$(output on 1 set g RetainEntries=20 2>&1)" "" "the output for the saved limit"

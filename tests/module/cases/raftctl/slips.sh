@@ -87,7 +87,7 @@ t_slip_empty_snapshot() {
 	seq 1000 | refused 1 'log is full' propose g 1 -q
 	status_says 1 'FULL .*start its state machine'
 	refused 2 'empty.* discards' ctl 1 snapshot g
-	refused 0 "state machine's state is discarded" ctl 1 snapshot g --empty
+	succeeds_saying "state machine's state is discarded" ctl 1 snapshot g --empty
 }
 t "the advice for a full log does not lead to erasing a state machine's state" t_slip_empty_snapshot 1
 
@@ -123,7 +123,7 @@ t_recover_removed() {
 	ctl 1 member remove g 2
 	shows 2 removed yes
 	stop 1 2
-	refused 0 'node 2 was removed' on 2 recover g --yes-i-lost-the-majority
+	succeeds_saying 'node 2 was removed' on 2 recover g --yes-i-lost-the-majority
 	on 1 recover g --yes-i-lost-the-majority 2>"$TMP/err"
 	! grep removed "$TMP/err" || fail "a member is called removed"
 }

@@ -19,7 +19,7 @@ t_retention_set() {
 	cluster g 1 -s 4M
 	put 1 800 3000 --batch 32
 	is "$(output ctl 1 set g RetainEntries=900 2>&1)" "" "the output for a limit that fits"
-	refused 0 'the log, not the limit, decides' ctl 1 set g RetainEntries=2000
+	succeeds_saying 'the log, not the limit, decides' ctl 1 set g RetainEntries=2000
 	is "$(kept 1)" 800 "the commands"
 	for n in {1..8}; do
 		put 1 200 3000 --batch 32

@@ -29,14 +29,14 @@ t_unit_leave() {
 	until_true grep -q 'start 2' "$TMP/events"
 	is "$(xargs <"$TMP/events")" "start 1 stop 1 start 2" "the service's events"
 	no_unit_remains 1
-	refused 0 "$REMINDER" systemd_on 1 'raftctl join demo 10.77.0.2' <"$TMP/token"
+	succeeds_saying "$REMINDER" systemd_on 1 'raftctl join demo 10.77.0.2' <"$TMP/token"
 	unit_is 1 inactive raft-lead@demo
 	at 1 'raftctl join demo 10.77.0.2' <"$TMP/token" 2>"$TMP/err"
 	! grep "$REMINDER" "$TMP/err" || fail "a member is reminded again"
 	at 1 "$(grep -o 'systemctl enable.*' "$TMP/left")"
 	is "$(at 1 'systemctl is-active raft{,-lead,-etcd}@demo raft-backup@demo.timer' | uniq)" active "the units"
 	at 1 "raftctl backup demo $TMP/backup; raftctl leave demo"
-	refused 0 "$REMINDER" systemd_on 1 "raftctl restore demo $TMP/backup --force"
+	succeeds_saying "$REMINDER" systemd_on 1 "raftctl restore demo $TMP/backup --force"
 	unit_is 1 inactive raft-backup@demo.timer
 }
 t "leave stops the service before the removal, and its units come back as it says" t_unit_leave 2

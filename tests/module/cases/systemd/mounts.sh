@@ -55,9 +55,9 @@ t_mount_elsewhere() {
 	unit_file 1 'lab-data\x2ddisk.mount' '[Mount]' "What=$TMP/disk" Where=$point Options=bind
 	echo "Log = $point/raft/demo.log" >>"$TMP/node1/etc/demo.conf"
 	# raft@demo does not depend on this mount, so it may never be mounted. raftctl only warns.
-	refused 0 'warning: .* would hide' at 1 'systemctl stop raft@demo; raftctl up demo; systemctl stop raft@demo'
+	succeeds_saying 'warning: .* would hide' at 1 'systemctl stop raft@demo; raftctl up demo; systemctl stop raft@demo'
 	unit_file 1 raft@demo.service.d/own.conf '[Unit]' RequiresMountsFor=$point
-	refused 0 'warning: .* would hide' at 1 "raftctl up demo; sleep 3; systemctl is-active raft@demo; ! mountpoint $point"
+	succeeds_saying 'warning: .* would hide' at 1 "raftctl up demo; sleep 3; systemctl is-active raft@demo; ! mountpoint $point"
 	at 1 "systemctl stop raft@demo; rm -r $point/raft"
 	after_mounting 1 'raftctl up demo'
 }

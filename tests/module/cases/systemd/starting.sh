@@ -11,9 +11,9 @@ health_fails() { refused 1 "$1" systemd_on 1 "raftctl health ${*:2} >&2"; }
 
 is_called_starting() {
 	refused 4 'demo is starting, so no such group' systemd_on 1 'raftctl status demo'
-	refused 0 'demo is starting' systemd_on 1 'raftctl status'
+	succeeds_saying 'demo is starting' systemd_on 1 'raftctl status'
 	refused 4 'no such group.*it will run, unless' systemd_on 1 'raftctl down demo'
-	refused 0 'it will run, unless' systemd_on 1 'raftctl down --all'
+	succeeds_saying 'it will run, unless' systemd_on 1 'raftctl down --all'
 	health_fails '^demo: STARTING: no such group' --timeout 1s
 	health_fails '"state": ?"stopped"' --timeout 1s --json
 	at 1 'raftctl metrics' | grep '^raft_group_up.* 0$'

@@ -40,7 +40,7 @@ t_unit_left_alone() {
 	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStart= 'ExecStart=raftctl up %i'
 	at 1 'timeout 20 systemctl start raft@demo; systemctl stop raft@demo'
 	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStartPre=false Restart=no
-	refused 0 'the node runs, but systemctl start' at 1 'raftctl up demo; raftctl down demo'
+	succeeds_saying 'the node runs, but systemctl start' at 1 'raftctl up demo; raftctl down demo'
 	unit_file 1 raft@demo.service.d/own.conf ''
 	at 1 'raftctl up --all; raftctl down demo; sleep 5'
 	unit_is 1 active raft@demo
@@ -170,9 +170,9 @@ t_unit_hung_systemd() {
 	local hung="PATH=$TMP/bin:\$PATH raftctl"
 	systemd_boot 1
 	printf '%s\n' '#!/bin/sh' 'exec sleep infinity' | install -D /dev/stdin "$TMP/bin/systemctl"
-	refused 0 'gave up on systemctl enable' systemd_on 1 "$hung create demo --log-size 1M --force"
+	succeeds_saying 'gave up on systemctl enable' systemd_on 1 "$hung create demo --log-size 1M --force"
 	at 1 'systemctl enable raft@demo; raftctl down demo'
-	refused 0 'the node runs, but systemctl start' systemd_on 1 "$hung up demo"
+	succeeds_saying 'the node runs, but systemctl start' systemd_on 1 "$hung up demo"
 	refused 1 'gave up on systemctl stop' systemd_on 1 "$hung lead demo --disable"
 	ctl 1 propose works
 }
@@ -182,7 +182,7 @@ t_unit_slow_stop() {
 	demo 1
 	unit_file 1 raft-lead@demo.service.d/own.conf '[Service]' TimeoutStopSec=5min 'ExecStopPost=sleep 220'
 	at 1 'raftctl lead demo --enable -- /bin/sleep infinity'
-	refused 0 'waiting up to 400 s for systemctl stop' systemd_on 1 'raftctl lead demo --disable'
+	succeeds_saying 'waiting up to 400 s for systemctl stop' systemd_on 1 'raftctl lead demo --disable'
 	unit_is 1 inactive raft-lead@demo
 }
 t "a slow stop gets the time that its unit allows" t_unit_slow_stop 1
