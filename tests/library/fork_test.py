@@ -162,8 +162,44 @@ def test_a_session_with_a_given_id_stays_with_its_first_user():
         in_child(refused, c_fork)
         session = raftko.BlockingSession(client, id=client.session())
         session.propose(b"1")
-        in_child(refused, c_fork)
+        in_child(refused, os.fork)
         assert session.propose(b"1") == b"3\n"
+
+
+def test_a_single_worker_continues_a_session_with_a_given_id():
+    def work():
+        assert session.retry() == b"1\n"
+        assert [session.propose(b"1") for _ in range(2)] == [b"2\n", b"3\n"]
+        assert (session.id, session.number) == (given, 3)
+
+    with served() as place, raftko.BlockingNode(group=place) as client:
+        given = client.session()
+        session = raftko.BlockingSession(client, id=given)
+        session.propose(b"1")
+        in_child(work, c_fork)
+
+
+def test_other_copies_of_a_session_with_a_given_id_open_their_own():
+    def work():
+        with warnings() as seen:
+            session.propose(b"1")
+            own = session.id
+            session.propose(b"1")
+        assert given != own == session.id and len(seen) == 1 and "fork" in seen[0]
+
+    def retry():
+        with raises(RuntimeError, "may be applied.*another process"):
+            session.retry()
+
+    with served() as place, raftko.BlockingNode(group=place) as client:
+        given = client.session()
+        session = raftko.BlockingSession(client, id=given)
+        session.propose(b"1")
+        in_child(lambda: session.propose(b"1"), c_fork)
+        in_child(work, c_fork)
+        in_child(retry, c_fork)
+        work()
+        assert session.propose(b"1") == b"7\n"
 
 
 def test_a_thread_waits_while_another_resets_the_session():

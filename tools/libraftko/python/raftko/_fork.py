@@ -30,6 +30,24 @@ class Claim:
         return not libc.sem_trywait(self._semaphore)
 
 
+class UseCount(Claim):
+    """Counts the uses of an object by all forks of a process, to tell which copy is current."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._shared = ctypes.c_uint64.from_buffer(mmap.mmap(-1, 8))
+        self._seen = 0
+
+    def advance(self) -> bool:
+        """Fails if another copy has counted a use that this copy has missed, or is counting one."""
+        if self._shared.value != self._seen or not self.take():
+            return False
+        if is_current := self._shared.value == self._seen:
+            self._shared.value = self._seen = self._seen + 1
+        libc.sem_post(self._semaphore)
+        return is_current
+
+
 def watch_forks(watcher: Watcher) -> None:
     notice_fork()
     _watchers[id(watcher)] = watcher

@@ -22,7 +22,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, Generic, TypeVar
 
 from ._checks import require_finished
-from ._fork import Claim, notice_fork, watch_forks
+from ._fork import Claim, UseCount, notice_fork, watch_forks
 from ._handle import Handle, Request, as_bytes, log
 from ._native import INDEX_ONLY, lib
 from ._node import Attempt, BlockingNode, Node
@@ -37,6 +37,7 @@ CLOSED = errno.EKEYEXPIRED, errno.ESTALE, errno.EEXIST
 # Version 2 adds the floor.  It is in use only while the number of a resumed session is unproven.
 STORED = {1: struct.Struct("<B3Q"), 2: struct.Struct("<B4Q")}
 SHARED = "another caller uses the stored session %d: give each caller its own store"
+FORKED = "another process uses this session since fork()"
 
 
 def _checksum(data: bytes) -> bytes:
@@ -81,6 +82,7 @@ class BaseSession(Generic[AnyNode]):
         self._inherited = bool(id)
         # A forked child opens its own session, unless the program has tied this one to a record.
         self._claim = Claim() if id or store or resume else None
+        self._uses = UseCount() if id else None
         self._current: Proposal | None = None
         self._resumed: Proposal | None = None
         # With id, the program owns the numbers, and may repeat a command on purpose.
@@ -142,9 +144,9 @@ class BaseSession(Generic[AnyNode]):
     def _forked(self, by_hook: bool) -> None:
         if not self._claim:
             self.id, self._current = 0, None
-        # Released programs go on with a stored session after a fork without hooks.  That is safe,
-        # because the reservation and the floor detect the other copies.
-        keeps_claim = self._claimed and self._guarded and not by_hook
+        # Released programs go on with such a session after a fork without hooks.  That is safe,
+        # because the use count, or the reservation and the floor, detect the other copies.
+        keeps_claim = self._claimed and not by_hook
         self._reset_callers()
         self._claimed = keeps_claim
 
@@ -172,7 +174,13 @@ class BaseSession(Generic[AnyNode]):
         """It is the turn of p."""
         self._claimed = self._claimed or not self._claim or self._claim.take()
         if not self._claimed:
-            raise NotDone(errno.ECHILD, "another process uses this session since fork()")
+            raise NotDone(errno.ECHILD, FORKED)
+        if self._uses and not self._uses.advance():
+            if p.undecided:
+                raise RuntimeError(f"the command may be applied, but {FORKED}")
+            log.warning("opening a new session, as " + FORKED)
+            self._abandon(p)
+            self._uses = UseCount()
         if p is not self._current and p.undecided:
             p.lost = p.lost or "the session has moved on to a later command"
         if p.lost:
