@@ -71,6 +71,7 @@ class Status(NamedTuple):
 
     @property
     def is_leader(self) -> bool:
+        """This node believes that it leads.  Its state may lag until barrier() has returned."""
         return self.leader == self.node
 
 
