@@ -264,6 +264,14 @@ static bool is_loaded(const char *name, const char *unit)
 	return false;
 }
 
+/* Only a dependency can start such a unit, for example time-sync.target. */
+static bool refuses_manual_start(const char *unit)
+{
+	char text[CTL_SYSTEMCTL_TEXT];
+
+	return !strcmp(unit_show(unit, "RefuseManualStart", text), "yes\n");
+}
+
 /*
  * Queue start jobs for the units that start with the group, such as raft-lead@NAME.  Skip mount
  * units, because a new mount might cover the log file that the node already has open.
@@ -287,7 +295,7 @@ static void dependencies_start(const char *name)
 		for (int i = 3; i < n; i++) {
 			const char *one[5] = { "start", "--no-block", "--", args[i], NULL };
 
-			if (!systemctl(one, QUERY_S, null))
+			if (!systemctl(one, QUERY_S, null) && !refuses_manual_start(args[i]))
 				ctl_warn("%s: the node runs, but systemctl start %s failed: run it again after fixing the cause",
 					 name, args[i]);
 		}

@@ -27,3 +27,13 @@ t_unit_wants_missing() {
 	is "$(output cat "$TMP/said")" "" "the warnings about a masked unit"
 }
 t "a wanted unit that cannot start is named, and keeps no other from starting" t_unit_wants_missing 1
+
+# systemd lets only other units start time-sync.target, so the operator has nothing to repair.
+t_unit_wants_passive() {
+	demo 1
+	unit_file 1 app.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
+	unit_file 1 time-sync.target '[Unit]' RefuseManualStart=yes
+	up_wanting time-sync.target
+	is "$(<"$TMP/said")" "" "the warnings about a passive target"
+}
+t "up does not warn of a wanted unit that refuses a manual start" t_unit_wants_passive 1
