@@ -53,16 +53,18 @@ t_tail_after_retention() {
 }
 t "raftctl tail does not claim that retention keeps commands in a snapshot" t_tail_after_retention 1
 
-# One client waits for a session. The others give up after a while, and reopen their handle.
-t_openings_wait() {
-	local node before patient_client
+# Builds "client MS", which opens a session. After each MS without one, it reopens its handle.
+build_session_client() {
 	cc -I"$TOP/tools/libraftko" -xc -o "$TMP/client" - -L"$RAFT_TOOLS" -Wl,-rpath,"$RAFT_TOOLS" -lraftko <<-'END'
+		#include <errno.h>
 		#include <stdlib.h>
 		#include <raftko.h>
 
 		static void done(void *opened, const struct raftko_reply *reply)
 		{
 			*(int *)opened = reply->outcome == RAFTKO_DONE;
+			if (reply->error && reply->error != -ETIMEDOUT)
+				exit(1);
 		}
 
 		int main(int argc, char **argv)
@@ -78,6 +80,11 @@ t_openings_wait() {
 			}
 		}
 	END
+}
+
+t_openings_wait() {
+	local node before patient_client
+	build_session_client
 	lab_static_arp
 	RAFT_ET=1s cluster g 3
 	node=$((leader % 3 + 1))
@@ -95,3 +102,18 @@ t_openings_wait() {
 	[ "$(raft_get g "$leader" sessions)" -le $((before + 4)) ] || fail "$(raft_get g "$leader" sessions) sessions"
 }
 t "libraftko's session openings do not pile up on a node that cannot send" t_openings_wait
+
+t_opening_on_witness() {
+	build_session_client
+	lab_static_arp
+	RAFT_ET=1s raft_conf g 3
+	sed -i '/^Id = 3$/a Witness = yes' "$RAFT_DIR/g.conf"
+	raft_up g 1 2 3
+	raft_wait_leader g 1 2 3 >/dev/null
+	ns 3 tc qdisc add dev eth0 root netem loss 100%
+	ns 3 "$TMP/client" 3600000 &
+	sleep 15
+	ns 3 tc qdisc del dev eth0 root
+	all_succeed $!
+}
+t "a witness, which refuses barriers, still opens a session after a timeout" t_opening_on_witness
