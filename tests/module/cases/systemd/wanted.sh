@@ -34,6 +34,6 @@ t_unit_wants_passive() {
 	unit_file 1 app.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
 	unit_file 1 time-sync.target '[Unit]' RefuseManualStart=yes
 	up_wanting time-sync.target
-	is "$(<"$TMP/said")" "" "the warnings about a passive target"
+	is "$(output cat "$TMP/said")" "" "the warnings about a passive target"
 }
 t "up does not warn of a wanted unit that refuses a manual start" t_unit_wants_passive 1
