@@ -54,6 +54,7 @@ tried_targets() { grep -oP "(\bmakes|\bstarts '.*?') \K[a-z][\w./-]*|for target 
 installed() { find "$stage" ! -type d "$@" -printf '%f\n' | sort | xargs; }
 
 part_install() {
+	makes library
 	makes module
 	makes all
 	for target in tools-install install etcd-install; do makes $target "DESTDIR=$stage"; done
@@ -90,8 +91,8 @@ part_packages() {
 
 part_develop() {
 	tar -c -C "$top" .git tests tools/{lab,sim,bench} | tar -x -C "$tree"
-	for target in help tools sim compile_commands.json demo; do makes $target; done
-	! tap_needs_version 0.1+20261229 || makes build/raft-sim-0.1+20261229
+	for target in help tools sim build/raft-etcd-plain compile_commands.json demo; do makes $target; done
+	! tap_needs_version 0.4 || makes build/raft-sim-0.4
 	SHELL_COMMAND='raftctl propose hello' makes shell
 	makes drill SEEDS=2
 	starts '^== smoke-deps +1 passed' check
