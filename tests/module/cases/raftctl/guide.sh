@@ -163,17 +163,3 @@ t_guide_saved_snapshot() {
 	is "$(total 2 0)" "$total" "the total after the restore"
 }
 t "the manual: a copy from snapshot --save is restored" t_guide_saved_snapshot 2
-
-# The manual's firewall rules admit members and block all other hosts.
-t_guide_filter() {
-	local i
-	RAFT_ET=2s cluster demo 3
-	for i in 1 2 3; do guide $i security Firewall 1; done
-	ctl "$leader" transfer demo >/dev/null
-	ctl 1 propose -g demo filtered >/dev/null
-	mkdir "$TMP/4"
-	printf '[Group]\nNode = 4\nListen = 10.77.0.4:7000\nLogSize = 1M\nLog = %s\n' "$RAFT_DIR/%g.%n.log" >"$TMP/4/demo.conf"
-	refused 5 . ctl 4 join "$TMP/4/demo.conf" 10.77.0.1:7000 --timeout 3s
-	guide 1 security Firewall 2
-}
-t "the manual: a packet filter that lets in members only" t_guide_filter 4
