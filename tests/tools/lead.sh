@@ -149,6 +149,8 @@ keep 2
 runs_anew "$before"
 is "$(runs_at 2)" yes "its keeper is killed, and starts again"
 is "$(output two)" "" "never two at a time"
+# Node 1's keeper is killed next. If its guard stayed frozen, nothing would stop the service.
+kill -CONT "$guard" 2>/dev/null
 
 # Node 2 gives up a long lease. Node 1 has a short timeout, and its log has lost the claim.
 before=$(token)
@@ -165,7 +167,9 @@ runs_anew "$before"
 is "$(runs_at 1)" yes "the lead goes to a node that does not know the last claim"
 is "$(output two)" "" "... and never two, though their time-outs differ"
 kill_keeper 1
-while [ -n "$(now_runs)" ]; do sleep 0.1; done
+end=$((SECONDS + 60))
+while [ -n "$(now_runs)" ] && [ $SECONDS -lt $end ]; do sleep 0.1; done
+is "$(output now_runs)" "" "the service stops when its keeper is killed"
 elect 2
 is "$(runs_at 2)" yes "it comes back"
 
