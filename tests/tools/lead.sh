@@ -120,8 +120,9 @@ cut_off 3
 elect 1 3
 is "$(runs_at 1)" yes "a leader is cut off, and its keeper stands still"
 kill -CONT "${keeper[3]}"
-while kill -0 "${keeper[3]}" && ! tail -n 1 "$tmp/keeper.3" | grep -q waits; do sleep 0.1; done
-is "$(kill -0 "${keeper[3]}" && echo yes)" yes "a keeper whose guard ended the service goes on"
+end=$((SECONDS + 60))
+while ! tail -n 1 "$tmp/keeper.3" | grep -q waits && [ $SECONDS -lt $end ]; do sleep 0.1; done
+is "$(kill -0 "${keeper[3]}" && [ $SECONDS -lt $end ] && echo yes)" yes "a keeper whose guard ended the service goes on"
 
 # The guard stalls just before it kills the service, and resumes after the keeper has restarted it.
 before=$(token) guard=$(guard_of "${keeper[1]}")
