@@ -173,12 +173,12 @@ class Machine:
 
     def run(self, line, seconds=200, quiet=False):
         """Run a command line, and check no rule.  With quiet, the script omits its stdout."""
-        self.script.add(f"on {self.number} {shlex.quote(line)}")
+        self.script.add(f"shell_on {self.number} {shlex.quote(line)}")
         at = len(self.script.lines) - 1
         with self.inside():
             result = self.script.capture(line, seconds, quiet)
         if result.status == HUNG:
-            self.script.lines[at] = f"on {self.number} " + shlex.quote(
+            self.script.lines[at] = f"shell_on {self.number} " + shlex.quote(
                 f"timeout -s KILL {seconds} sh -c {shlex.quote(line)}")
         return result
 
@@ -188,7 +188,7 @@ class Machine:
             self.script.add(f"wait $job{self.number}")
             return self.script.collect(pid, files, 200)
 
-        self.script.add(f"on {self.number} {shlex.quote(line)} & job{self.number}=$!")
+        self.script.add(f"shell_on {self.number} {shlex.quote(line)} & job{self.number}=$!")
         files = os.memfd_create("out"), os.memfd_create("err")
         with self.inside():
             pid = start(line, *files)
@@ -196,7 +196,7 @@ class Machine:
 
     def spawn(self, line):
         """Start a daemon, and return its pid.  A failure's script ends with the daemons' output."""
-        self.script.add(f"on {self.number} {shlex.quote(line)} &")
+        self.script.add(f"shell_on {self.number} {shlex.quote(line)} &")
         with self.inside(), open(f"daemons.{self.number}", "a") as log:
             self.daemons.append(start(line, log.fileno(), log.fileno()))
         return self.daemons[-1]

@@ -33,8 +33,8 @@ devices_up() {
 	done
 }
 
-# on I COMMAND: prints COMMAND, and runs it on machine I.
-on() {
+# shell_on I COMMAND: prints COMMAND, and runs it on machine I.
+shell_on() {
 	echo "node$1# $2"
 	PATH=$RAFT_TOOLS:$PATH nsenter --net="/run/netns/n$1" --root="/mnt/drill/m$1" \
 		--wd="/mnt/drill/m$1/run/drill" sh -c "$2" </dev/null || echo "[exit $?]"

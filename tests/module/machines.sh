@@ -3,6 +3,7 @@
 # shellcheck disable=SC2119,SC2120 # the cases pass options
 # machines.sh - the group g, formed by create and join on machines with their own files. Source it.
 
+# on I ARGS...: runs raftctl on machine I.
 on() { on_machine "$1" "exec raftctl ${*:2}"; }
 create() { on 1 create g --log-size 1M "$@" >"$TMP/token"; }
 # joins I [OPTION...]: machine I joins through node 1, or through the address $via.

@@ -10,9 +10,10 @@ set -eu -o pipefail
 . tools/lab/netns.sh
 # shellcheck source=tools/lab/cluster.sh
 . tools/lab/cluster.sh
+# shellcheck source=tests/module/machines.sh
+. tests/module/machines.sh
 boot=$2 expected=$3 TMP=/run/disk
 
-on() { on_machine "$1" "exec raftctl ${*:2}"; }
 # call I PATH JSON: send a request to node I's raft-etcd. Any four-letter word is valid base64.
 call() { ns "$1" curl -fs -m 60 "http://127.0.0.1:2379/v3/$2" -d "$3"; }
 answers() { call "${@:2}" | grep -F "$1" >/dev/null; }

@@ -16,15 +16,12 @@ if [ -z "${LAB_GUEST:-}" ]; then
 	tap_done
 fi
 
+# shellcheck source=tools/lab/wait.sh
+. "$top/tools/lab/wait.sh"
+RAFT_PATIENCE=30
 insmod "$RAFT_KO" && cd "$tmp" && mount -t tmpfs none "$top" || exit
 unset CONFIGURATION_DIRECTORY
 export PATH=$root/usr/sbin:$PATH LD_LIBRARY_PATH=$lib
-
-eventually() {
-	for _ in {1..30}; do "$@" 2>"$tmp/err" && return; sleep 1; done
-	echo "timed out after 30 s, waiting for: $*" >>"$tmp/err"
-	return 1
-}
 
 for group in log etcd total service; do
 	run raftctl create $group --address 127.0.0.1 --log-size 8M
@@ -38,13 +35,13 @@ run raftdump backup
 is "$rc" 0 "raftdump accepts a backup"
 
 raftctl lead service --signal INT -- sleep 1000 2>lead.log &
-run eventually raftctl lead service --status
+run until_true raftctl lead service --status
 tap_result "$rc" "raftctl lead runs a service" lead.log
 is "$(ps -o cls= -C raftctl-guard | xargs)" FF "its guard has real-time priority"
 
 raft-etcd --group etcd 2>etcd.log &
 kv() { curl -fsS --noproxy '*' "127.0.0.1:2379/v3/kv/$1" -d "$2"; }
-run eventually kv put '{"key": "aw==", "value": "dg=="}'
+run until_true kv put '{"key": "aw==", "value": "dg=="}'
 kv range '{"key": "aw=="}' | grep -q '"value":"dg=="'
 tap_result $? "raft-etcd stores a key" etcd.log
 

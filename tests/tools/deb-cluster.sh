@@ -60,8 +60,8 @@ shut_down() {
 	return $status
 }
 
-# on 'I...' COMMANDS: runs them on these machines at the same time.
-on() {
+# on_guests 'I...' COMMANDS: runs them on these machines at the same time.
+on_guests() {
 	local i job status=0 end=$((SECONDS + 120))
 	jobs=$((jobs + 1))
 	for i in $1; do echo "$2" >"$shared/new" && mv "$shared/new" "$shared/$i.$jobs.job"; done
@@ -73,35 +73,35 @@ on() {
 	done
 	return $status
 }
-booted() { on "$*" 'systemctl is-system-running --wait || { systemctl --failed; false; }'; }
+booted() { on_guests "$*" 'systemctl is-system-running --wait || { systemctl --failed; false; }'; }
 new_machines() {
 	local i
 	for i; do cp --sparse=always "$tmp/image" "$tmp/disk$i"; done
 	power_on "$@"
-	booted "$@" && on "$*" "apt-get install -y $packages/{linux-image-,raft-module-,raft-tools_}*.deb; sync"
+	booted "$@" && on_guests "$*" "apt-get install -y $packages/{linux-image-,raft-module-,raft-tools_}*.deb; sync"
 }
-# eventually CONDITION: prints a guest command that waits up to a minute for CONDITION.
-eventually() { echo "until $1; do [ \$SECONDS -lt 60 ]; sleep 0.5; done"; }
+# print_wait_loop CONDITION: prints a guest command that waits up to a minute for CONDITION.
+print_wait_loop() { echo "until $1; do [ \$SECONDS -lt 60 ]; sleep 0.5; done"; }
 
 # writes I PREFIX: each acknowledged command is added to the file "acknowledged".
-writes() { on "$1" "for c in $2-{1..25}; do echo \$c >/dev/raft; echo \$c; done" >>"$tmp/acknowledged"; }
+writes() { on_guests "$1" "for c in $2-{1..25}; do echo \$c >/dev/raft; echo \$c; done" >>"$tmp/acknowledged"; }
 all_have_everything() {
 	local i
 	for i; do
-		on "$i" 'raftctl read demo >/dev/null; raftctl tail demo --no-follow' >"$tmp/log" &&
+		on_guests "$i" 'raftctl read demo >/dev/null; raftctl tail demo --no-follow' >"$tmp/log" &&
 			diff "$tmp/acknowledged" "$tmp/log" >&2 || return
 	done
-	on "$*" 'systemctl is-active raft@demo; [ "$(raftctl member list demo | cut -f2 | xargs)" = "voter voter voter" ]'
+	on_guests "$*" 'systemctl is-active raft@demo; [ "$(raftctl member list demo | cut -f2 | xargs)" = "voter voter voter" ]'
 }
 
 must "a fresh system" make_image
 must "three machines install the packages" new_machines 1 2 3
-must "node1: create" on 1 'raftctl create demo >token'
+must "node1: create" on_guests 1 'raftctl create demo >token'
 power_cut 1
 power_on 1
 must "node1 boots after a power cut" booted 1
 must "node1 commits alone" writes 1 alone
-must "node2 and node3: join, at the same time" on '2 3' 'raftctl join demo node1 --token-file token'
+must "node2 and node3: join, at the same time" on_guests '2 3' 'raftctl join demo node1 --token-file token'
 must "node3 commits" writes 3 three
 power_cut 1 2 3
 power_on 1 2 3
@@ -111,12 +111,12 @@ must "three voters have every command" all_have_everything 1 2 3
 power_cut 1
 must "node1 is dead, and node2 commits" writes 2 degraded
 must "a fourth machine installs the packages" new_machines 4
-must "node4: join --replace" on 4 'raftctl join demo node2 --replace 1 <token'
+must "node4: join --replace" on_guests 4 'raftctl join demo node2 --replace 1 <token'
 must "node4 commits" writes 4 replaced
 must "three voters have every command again" all_have_everything 2 3 4
 
-must "node3: backup" on 3 'raftctl backup demo demo.backup'
-must "node4: the nightly backup is off by default, and works" on 4 '
+must "node3: backup" on_guests 3 'raftctl backup demo demo.backup'
+must "node4: the nightly backup is off by default, and works" on_guests 4 '
 	[ "$(systemctl is-enabled raft-backup@demo.timer)" = disabled ]
 	systemctl enable --now raft-backup@demo.timer
 	systemctl start raft-backup@demo.service
@@ -124,22 +124,22 @@ must "node4: the nightly backup is off by default, and works" on 4 '
 power_cut 2 3 4
 rm "$tmp"/disk? "$shared/token"
 must "all are destroyed, and three new machines install the packages" new_machines 1 2 3
-must "node1: restore" on 1 'raftctl restore demo demo.backup >new-token'
-must "node2 and node3: join the restored group" on '2 3' 'raftctl join demo node1 --token-file new-token'
+must "node1: restore" on_guests 1 'raftctl restore demo demo.backup >new-token'
+must "node2 and node3: join the restored group" on_guests '2 3' 'raftctl join demo node1 --token-file new-token'
 must "the restored group commits" writes 2 restored
 must "three new voters have every acknowledged command" all_have_everything 1 2 3
-must "the nightly backup is complete too" on 3 '
+must "the nightly backup is complete too" on_guests 3 '
 	raftctl restore nightly nightly.backup
 	diff <(raftctl tail nightly --no-follow) <(raftctl tail demo --no-follow | grep -v ^restored)'
 
-must "a group with a witness" on 1 'raftctl create small --log-size 1M >small-token'
-must "... which joins" on 2 'raftctl join small node1 --witness <small-token'
-must "a refused join leaves neither files nor an enabled unit" on 3 '
+must "a group with a witness" on_guests 1 'raftctl create small --log-size 1M >small-token'
+must "... which joins" on_guests 2 'raftctl join small node1 --witness <small-token'
+must "a refused join leaves neither files nor an enabled unit" on_guests 3 '
 	raftctl join small node1 --witness <small-token 2>/tmp/said && exit 1
 	grep "more witnesses" /tmp/said
 	[ -z "$(find /etc/raft /var/lib/raft /etc/systemd -name "*small*" 2>&1)" ]'
 
-must "the unit waits for its address, and tries again" on 1 '
+must "the unit waits for its address, and tries again" on_guests 1 '
 	ip addr add 10.78.0.1/24 dev eth0
 	raftctl create late --address 10.78.0.1 --log-size 1M
 	systemctl stop raft@late
@@ -148,16 +148,16 @@ must "the unit waits for its address, and tries again" on 1 '
 	mv /tmp/unit /etc/systemd/system/raft@late.service
 	systemctl daemon-reload
 	systemctl start --no-block raft@late
-	'"$(eventually '[ "$(systemctl show -P NRestarts raft@late)" -gt 0 ]')"'
+	'"$(print_wait_loop '[ "$(systemctl show -P NRestarts raft@late)" -gt 0 ]')"'
 	ip addr add 10.78.0.1/24 dev eth0
-	'"$(eventually 'systemctl is-active raft@late')"
-must "a unit without a configuration fails once" on 1 '
+	'"$(print_wait_loop 'systemctl is-active raft@late')"
+must "a unit without a configuration fails once" on_guests 1 '
 	systemctl start raft@missing && exit 1
 	systemctl is-failed raft@missing
 	[ "$(systemctl show -P NRestarts raft@missing)" = 0 ]'
-must "raft-metrics works without node_exporter" on 1 'systemctl start raft-metrics'
-must "raftctl --version names the module" on 1 'raftctl --version | grep -F "raft.ko $(cat /sys/module/raft/version) is loaded"'
-must "raft-etcd starts its group, and becomes ready" on 1 '
+must "raft-metrics works without node_exporter" on_guests 1 'systemctl start raft-metrics'
+must "raftctl --version names the module" on_guests 1 'raftctl --version | grep -F "raft.ko $(cat /sys/module/raft/version) is loaded"'
+must "raft-etcd starts its group, and becomes ready" on_guests 1 '
 	ready() (
 		exec 3<>/dev/tcp/127.0.0.1/2379 && printf "GET /readyz HTTP/1.0\r\n\r\n" >&3 &&
 			read -r -t 9 _ code _ <&3 && [ "$code" = 200 ]
@@ -165,14 +165,14 @@ must "raft-etcd starts its group, and becomes ready" on 1 '
 	apt-get install -y '"$packages"'/raft-etcd_*.deb
 	systemctl stop raft@late
 	systemctl enable --now raft-etcd@late
-	'"$(eventually ready)"
-must "reinstalling raft-etcd restarts it" on 1 '
+	'"$(print_wait_loop ready)"
+must "reinstalling raft-etcd restarts it" on_guests 1 '
 	old=$(systemctl show -P MainPID raft-etcd@late)
 	[ "$old" != 0 ]
 	dpkg -i '"$packages"'/raft-etcd_*.deb
 	[ ! -e "/proc/$old" ]
 	[ "$(readlink "/proc/$(systemctl show -P MainPID raft-etcd@late)/exe")" = /usr/sbin/raft-etcd ]'
-must "purging raft-etcd stops and disables it, but not its group" on 1 '
+must "purging raft-etcd stops and disables it, but not its group" on_guests 1 '
 	old=$(systemctl show -P MainPID raft-etcd@late)
 	apt-get purge -y raft-etcd
 	[ ! -e "/proc/$old" ]

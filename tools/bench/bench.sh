@@ -45,8 +45,8 @@ disconnect() {
 	rm -r "$pipes"
 }
 
-# on I COMMAND...: runs it on that host, and leaves its last line in $REPLY. Exits if it fails.
-on() {
+# over_ssh I COMMAND...: runs it on that host, and leaves its last line in $REPLY. Exits if it fails.
+over_ssh() {
 	local line words=("${@:2}")
 	REPLY=''
 	echo "${words[*]@Q} </dev/null; echo \"status \$?\"" 1>&"${to[$1]}" 2>/dev/null || :
@@ -74,7 +74,7 @@ line() { printf '%-44s %10s %10s %12s\n' "$@"; }
 
 # row TITLE I OPTION...: runs raft-bench on that host, and leaves the median in $median.
 row() {
-	on "$2" ./raft-bench "${@:3}" -T "$SECONDS_EACH" --json
+	over_ssh "$2" ./raft-bench "${@:3}" -T "$SECONDS_EACH" --json
 	median=$(field p50_ns)
 	line "$1" "$(ms "$median")" "$(ms "$(field p99_ns)")" "$(field per_second)"
 }
@@ -83,15 +83,15 @@ start_group() {
 	local i key
 	for i in "${!hosts[@]}"; do
 		connect "$i"
-		on "$i" prepare "$DIR" "$group" "$(uname -m)"
+		over_ssh "$i" prepare "$DIR" "$group" "$(uname -m)"
 		: "${addresses[i]:=$REPLY}"
 		[[ ${addresses[i]} != [^[]*:* ]] || addresses[i]="[${addresses[i]}]"
-		on "$i" unpack raft-bench "$(gzip <build/raft-bench | base64 -w0)"
+		over_ssh "$i" unpack raft-bench "$(gzip <build/raft-bench | base64 -w0)"
 	done
-	on 0 raftctl genkey
+	over_ssh 0 raftctl genkey
 	key=$REPLY
-	for i in "${!hosts[@]}"; do on "$i" start $((i + 1)) "$key" "$(configuration | base64 -w0)"; done
-	on 0 find_leader "UDP port $PORT between ${addresses[*]}"
+	for i in "${!hosts[@]}"; do over_ssh "$i" start $((i + 1)) "$key" "$(configuration | base64 -w0)"; done
+	over_ssh 0 find_leader "UDP port $PORT between ${addresses[*]}"
 	leader=$((REPLY - 1))
 }
 
@@ -104,13 +104,13 @@ limits() {
 	done
 	for i in "${!hosts[@]}"; do
 		[ "$i" != "$leader" ] || continue
-		on "$i" echo_server "${addresses[i]}:$((PORT + 1))"
+		over_ssh "$i" echo_server "${addresses[i]}:$((PORT + 1))"
 		row "UDP round trip to ${hosts[i]}" "$leader" udp "${addresses[i]}:$((PORT + 1))" -s 256
 		times[i]=$((times[i] + median))
 	done
 	quorum=$(printf '%s\n' "${times[@]}" | sort -n | sed -n "$((${#hosts[@]} / 2 + 1))p")
 	line "limit of disks and network, 1 client" "$(ms "$quorum")" - $((1000000000 / quorum))
-	on "$leader" link_mbits "$(tr -d '[]' <<<"${addresses[!leader]}")"
+	over_ssh "$leader" link_mbits "$(tr -d '[]' <<<"${addresses[!leader]}")"
 	[[ ! $REPLY =~ ^[1-9][0-9]*$ ]] ||
 		line "limit of the leader's $REPLY Mbit/s link" - - $((REPLY * 125000 / SIZE / (${#hosts[@]} - 1)))
 }
@@ -130,11 +130,11 @@ pipes=$(mktemp -d)
 trap disconnect EXIT
 trap '' PIPE
 start_group
-on "$leader" raftctl show "$group" term
+over_ssh "$leader" raftctl show "$group" term
 term=$REPLY
 echo "Group $group, led by ${hosts[leader]}; commands of $SIZE bytes, encrypted; logs in $DIR"
 line '' 'median, ms' 'p99, ms' 'per second'
 limits
 loads
-on "$leader" raftctl show "$group" term
+over_ssh "$leader" raftctl show "$group" term
 [ "$REPLY" = "$term" ] || say "an election has disturbed these figures"

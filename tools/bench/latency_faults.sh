@@ -35,7 +35,7 @@ heal() {
 under_loss() {
 	local i
 	for i in 1 2 3; do uplink $i $((round_trip / 2)) loss 1% || return; done
-	on "$follower" "$1" --warm-up 20 -n "$samples"
+	client_on "$follower" "$1" --warm-up 20 -n "$samples"
 }
 
 # rerouted FAULT [OPTION]: during the warm-up, the leader's round trips grow from 20 to 30 ms.
@@ -45,7 +45,7 @@ rerouted() {
 	nap 1
 	impair "$follower" "$1" || return
 	{ nap 0.4; tc -n "n$leader" qdisc change dev eth0 root netem limit 100000 delay 20ms; } &
-	on "$leader" propose -t 32 -s 4000 --warm-up 1024 -T 1 "${@:2}" && wait $!
+	client_on "$leader" propose -t 32 -s 4000 --warm-up 1024 -T 1 "${@:2}" && wait $!
 }
 
 # beside_sick_node ROLE-FAULT [OPTION]: eight writers on a healthy node.
@@ -57,5 +57,5 @@ beside_sick_node() {
 	leader-dead) client=$((follower % 3 + 1)) ;;
 	leader-*) sick=$leader client=$follower seconds=4 ;;
 	esac
-	impair "$sick" "${1#*-}" && on "$client" propose -t 8 -s 1024 --warm-up 200 -T $seconds "${@:2}"
+	impair "$sick" "${1#*-}" && client_on "$client" propose -t 8 -s 1024 --warm-up 200 -T $seconds "${@:2}"
 }

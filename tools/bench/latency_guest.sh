@@ -115,8 +115,8 @@ cluster_down() {
 	leader=''
 }
 
-# on NODE MODE OPTION...: runs the system's benchmark client on that node.
-on() { leader=$1 "${system}_load" "$2" -s 256 "${@:3}"; }
+# client_on NODE MODE OPTION...: runs the system's benchmark client on that node.
+client_on() { leader=$1 "${system}_load" "$2" -s 256 "${@:3}"; }
 
 # A rate needs a whole second, which is too expensive to simulate for the faster loads.
 writers() {
@@ -124,18 +124,18 @@ writers() {
 	case $network:$system:$1 in
 	cloud:*:1 | cloud:*:32 | wan:* | lan:ko:1 | lan:libraft:1 | cloud:ko:? | cloud:libraft:?) length=(-T 1) ;;
 	esac
-	on "$leader" propose -t "$1" --warm-up $(($1 * 8)) "${length[@]}" "${@:2}"
+	client_on "$leader" propose -t "$1" --warm-up $(($1 * 8)) "${length[@]}" "${@:2}"
 }
 
 # at_random NODE MODE OPTION...: Poisson arrivals, with enough clients to cover five round trips.
 at_random() {
-	on "$1" "$2" -t $((32 + arrivals * round_trip / 200000)) -r $arrivals --random --warm-up 100 "${@:3}"
+	client_on "$1" "$2" -t $((32 + arrivals * round_trip / 200000)) -r $arrivals --random --warm-up 100 "${@:3}"
 }
 
 # The result counts only if every node has taken a snapshot. etcd writes its database all the time.
 during_snapshots() {
 	local i result
-	result=$(on "$leader" propose -t 128 -s 16K -r 400 --random -n 2600) || return
+	result=$(client_on "$leader" propose -t 128 -s 16K -r 400 --random -n 2600) || return
 	for i in "${NODES[@]}"; do
 		[[ $system == etcd || $(raft_get g "$i" snapshot) -gt 0 ]] ||
 			{ say "node $i has taken no snapshot"; return 1; }
@@ -145,7 +145,7 @@ during_snapshots() {
 
 # After a snapshot, the log no longer begins at the start of its file.
 compact() {
-	on "$leader" propose -t 64 -b 64 -s 4096 -n 512 >/dev/null && echo state >/run/state &&
+	client_on "$leader" propose -t 64 -b 64 -s 4096 -n 512 >/dev/null && echo state >/run/state &&
 		ctl "$leader" snapshot g --file /run/state --index "$(raft_get g "$leader" applied)" >/dev/null && nap 2
 }
 
@@ -154,7 +154,7 @@ compact() {
 catch_up() {
 	local commit field began ended writes
 	ip -n labbr link set "v$follower" nomaster
-	on "$leader" propose -t 256 -b 64 -s 4096 -n "$1" >/dev/null || return
+	client_on "$leader" propose -t 256 -b 64 -s 4096 -n "$1" >/dev/null || return
 	nap 3
 	commit=$(raft_get g "$leader" commit)
 	ip -n labbr link set "v$follower" master br0
@@ -176,9 +176,9 @@ disk_counters() { awk '{ print $7, $16 }' "/sys/block/model$leader/stat"; }
 # renewals RATE: the first run grants the leases, so that only renewals are counted.
 renewals() {
 	local clients=$(($1 > 100 ? 16 : 1)) count=$(($1 > 100 ? samples : 40)) first last result
-	on "$leader" keep-alive -t $clients -n 1 >/dev/null && nap 2 && sync || return
+	client_on "$leader" keep-alive -t $clients -n 1 >/dev/null && nap 2 && sync || return
 	read -ra first < <(disk_counters)
-	result=$(on "$leader" keep-alive -t $clients -r "$1" -n $count) || return
+	result=$(client_on "$leader" keep-alive -t $clients -r "$1" -n $count) || return
 	read -ra last < <(disk_counters)
 	echo "{\"disk_bytes\":$(((last[0] - first[0]) * 512)),\"disk_flushes\":$((last[1] - first[1])),${result#\{}"
 }
@@ -186,7 +186,7 @@ renewals() {
 udp_round_trip() {
 	in_background $follower "$RAFT_TOOLS/raft-bench" udp-server "10.77.0.$follower:9000"
 	nap 0.1
-	on "$leader" udp "10.77.0.$follower:9000" -n 20
+	client_on "$leader" udp "10.77.0.$follower:9000" -n 20
 	end_processes
 }
 
@@ -202,30 +202,30 @@ run_load() {
 	blocks-*) thinkers 32 100 ;;
 	kubernetes) kubernetes ;;
 	round-trip) udp_round_trip ;;
-	durable-write) on "$leader" fsync "/lab/$leader" -n 200 ;;
+	durable-write) client_on "$leader" fsync "/lab/$leader" -n 200 ;;
 	writers-*) writers "${1#*-}" "${@:2}" ;;
 	used-writers-*) { writers 65 && at_random "$leader" propose -n 200; } >/dev/null && writers "${1##*-}" ;;
-	follower-writer) on $follower propose --warm-up 5 -n 50 ;;
+	follower-writer) client_on $follower propose --warm-up 5 -n 50 ;;
 	random) at_random "$leader" propose -n $samples "${@:2}" ;;
-	read | watch | keep-alive | time-to-live) on "$leader" "$1" --warm-up 5 -n 30 ;;
-	follower-read | follower-watch | follower-keep-alive) on $follower "${1#*-}" --warm-up 5 -n 30 ;;
-	read-after-write) on $follower read-after-write "/run/netns/n$leader" --warm-up 5 -n 50 ;;
+	read | watch | keep-alive | time-to-live) client_on "$leader" "$1" --warm-up 5 -n 30 ;;
+	follower-read | follower-watch | follower-keep-alive) client_on $follower "${1#*-}" --warm-up 5 -n 30 ;;
+	read-after-write) client_on $follower read-after-write "/run/netns/n$leader" --warm-up 5 -n 50 ;;
 	random-reads) at_random "$leader" read -n $samples ;;
 	follower-random-reads) at_random $follower read -n $samples ;;
-	visible) on $follower visible "/run/netns/n$leader" -r 7 --warm-up 2 -n 20 ;;
-	large) on "$leader" propose -s 256K -r 1 --warm-up 4 -n 5 ;;
-	large-*) on "$leader" propose -s "${1#*-}" -r 2 --warm-up 3 -n 4 ;;
+	visible) client_on $follower visible "/run/netns/n$leader" -r 7 --warm-up 2 -n 20 ;;
+	large) client_on "$leader" propose -s 256K -r 1 --warm-up 4 -n 5 ;;
+	large-*) client_on "$leader" propose -s "${1#*-}" -r 2 --warm-up 3 -n 4 ;;
 	renewals-*) renewals "${1#*-}" ;;
 	snapshots) during_snapshots ;;
-	slow-disks) on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
+	slow-disks) client_on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
 	catch-up) catch_up 6144 at_random "$leader" propose -n 1000 ;;
 	disk-catch-up) compact && catch_up 24576 : ;;
 	restart) ctl $follower down g && timed raft_up g $follower ;;
 	create | join | restart-half-full | resize) lifecycle "$1" ;;
-	pausing) on "$leader" propose -t 32 --pause 1ms --warm-up 256 -n $samples "${@:2}" ;;
+	pausing) client_on "$leader" propose -t 32 --pause 1ms --warm-up 256 -n $samples "${@:2}" ;;
 	zeroed) writers 32 "${@:2}" ;;
 	zeroed-*) run_load "${1#*-}" "${@:2}" ;;
-	bulk-*) on "$leader" propose -t 16 -s "${1#*-}" --warm-up 128 -n 320 "${@:2}" ;;
+	bulk-*) client_on "$leader" propose -t 16 -s "${1#*-}" --warm-up 128 -n 320 "${@:2}" ;;
 	loss-*) under_loss "${1#*-}" ;;
 	sick-*) beside_sick_node "${1#*-}" "${@:2}" ;;
 	shared-alone) writers 1 ;;

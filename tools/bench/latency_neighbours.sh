@@ -63,7 +63,7 @@ beside_command() {
 	local term result
 	term=$(ko_term)
 	"${@:2}" >/dev/null &
-	result=$(on "$leader" propose -t 64 -r 50 -T "$1") && wait $! &&
+	result=$(client_on "$leader" propose -t 64 -r 50 -T "$1") && wait $! &&
 		echo "{\"elections\":$(($(ko_term) - term)),${result#\{}"
 }
 
@@ -91,7 +91,7 @@ beside_raftctl() {
 		RAFT_LOG=/lab/%n/new.log raft_conf new 3 -s 64M
 		beside_command 4 raft_up new "$leader" && ctl "$leader" down new --no-transfer
 	else
-		truncate -s 64M /run/sparse && on "$leader" propose -n 1 >/dev/null &&
+		truncate -s 64M /run/sparse && client_on "$leader" propose -n 1 >/dev/null &&
 			ctl "$leader" snapshot g --file /run/sparse --index "$(raft_get g "$leader" applied)" >/dev/null &&
 			beside_command 4 ctl "$leader" backup g "/lab/$leader/backup"
 	fi

@@ -17,17 +17,17 @@ uneven_links() {
 }
 
 # thinkers CLIENTS SIZE [OPTION]
-thinkers() { on "$client" propose -t "$1" -s "$2" --think --warm-up $(($1 * 6)) -n $((samples + $1 * 6)) "${@:3}"; }
+thinkers() { client_on "$client" propose -t "$1" -s "$2" --think --warm-up $(($1 * 6)) -n $((samples + $1 * 6)) "${@:3}"; }
 
 # poisson RATE SIZE [OPTION]
-poisson() { on "$client" propose -t 96 -r "$1" -s "$2" --random --warm-up 40 -n "$samples" "${@:3}"; }
+poisson() { client_on "$client" propose -t 96 -r "$1" -s "$2" --random --warm-up 40 -n "$samples" "${@:3}"; }
 
 # bursts PERIOD_MS CLIENTS SIZE [OPTION]: the peers' TCP keeps its window, and their idle time is
 # expensive to simulate, so they get a short period. It is no multiple of their heartbeat interval.
 bursts() {
 	local period=$1 load each
 	[[ $system == @(ko|api) ]] || period=123
-	load=(on "$client" propose --burst "${period}ms" -t "$2" -s "$3" "${@:4}")
+	load=(client_on "$client" propose --burst "${period}ms" -t "$2" -s "$3" "${@:4}")
 	[ "$system" = libraft ] || { "${load[@]}" --warm-up $(($2 * 3)) -n $(($2 * 5)); return; }
 	# libraft's bursts are reported one by one, so that the report can leave out its stalls.
 	"${load[@]}" -n $(($2 * 3)) >/dev/null || return
@@ -39,7 +39,7 @@ bursts() {
 kubernetes() {
 	local i jobs=()
 	for i in "${NODES[@]}"; do
-		on "$i" mix -t 16 -r 60 --random --warm-up 20 -n 200 --seed $((1 + (i + nodes - leader) % nodes)) >"/run/mix.$i" &
+		client_on "$i" mix -t 16 -r 60 --random --warm-up 20 -n 200 --seed $((1 + (i + nodes - leader) % nodes)) >"/run/mix.$i" &
 		jobs+=($!)
 	done
 	for i in "${jobs[@]}"; do wait "$i" || return; done

@@ -18,8 +18,9 @@
 
 # shellcheck source=tools/lab/machine.sh
 . "${BASH_SOURCE[0]%/*}/machine.sh"
+# shellcheck source=tools/lab/wait.sh
+. "${BASH_SOURCE[0]%/*}/wait.sh"
 RAFT_TOOLS=${RAFT_TOOLS:?} RAFT_KO=${RAFT_KO:?} RAFT_DIR=${RAFT_DIR:-/lab/raft} RAFT_ET=${RAFT_ET:-1s}
-RAFT_PATIENCE=${RAFT_PATIENCE:-120}		# timeout of each wait, in seconds
 
 raft_load() {
 	[ -c /dev/raft ] || insmod "$RAFT_KO" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"}
@@ -119,18 +120,6 @@ raft_leader() {
 		[ "$field" -le "$best" ] || { best=$field leader=$i; }
 	done
 	echo "$leader"
-}
-
-# Nobody writes to this pipe, so a read with a timeout sleeps without starting a process.
-exec {RAFT_SILENT_PIPE}<> <(:)
-
-# until_true CMD...: retry CMD until it succeeds, for at most RAFT_PATIENCE seconds.
-until_true() {
-	local end=$((SECONDS + RAFT_PATIENCE))
-	until "$@"; do
-		[ $SECONDS -lt $end ] || { echo "timed out after $RAFT_PATIENCE s, waiting for: $*" >&2; return 1; }
-		read -r -t 0.1 -u "$RAFT_SILENT_PIPE" _ || :
-	done
 }
 
 # Print the leader if the nodes I... agree on one of themselves, and that node confirms its role.

@@ -37,7 +37,7 @@ class Notes(Workload):
     def start(self, m, death=""):
         if m.show("role") == "witness":
             return
-        self.d.script.add(f"on {m.number} '{self.server.__file__} {death}' &")
+        self.d.script.add(f"shell_on {m.number} '{self.server.__file__} {death}' &")
         # Starting Python would cost a second.
         with m.inside():
             m.daemons.append(os.fork() or self.serve(m, death))
@@ -106,7 +106,7 @@ class Notes(Workload):
         clients, acked = [], []
         for value in values:
             form = f"text={value}"
-            self.d.script.add(f"on {m.number} 'curl -sm8 127.0.0.1:{self.server.PORT}/add "
+            self.d.script.add(f"shell_on {m.number} 'curl -sm8 127.0.0.1:{self.server.PORT}/add "
                               f"-H Idempotency-Key:{value} -d {form}'")
             clients.append(self.send(m, f"POST /add HTTP/1.0\r\nIdempotency-Key: {value}\r\n"
                                         f"Content-Length: {len(form)}\r\n\r\n{form}"))
@@ -125,7 +125,8 @@ class Notes(Workload):
 
     def read(self, m):
         self.check()
-        self.d.script.add(f"on {m.number} 'curl -sm8 127.0.0.1:{self.server.PORT}/list?after=0'")
+        self.d.script.add(f"shell_on {m.number} "
+                          f"'curl -sm8 127.0.0.1:{self.server.PORT}/list?after=0'")
         rows = self.receive(m, self.send(m, "GET /list?after=0 HTTP/1.0\r\n\r\n"))
         if rows is None:
             return None

@@ -48,15 +48,11 @@ serve "$@"
 [ "$1" = 1 ] || exec sleep infinity
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
+# shellcheck source=tools/lab/wait.sh
+. tools/lab/wait.sh
+RAFT_PATIENCE=60
 export HOSTS='10.77.0.1 10.77.0.2 10.77.0.3' SSH='ssh -F /run/ssh_config' DIR=/run/logs LOG_SIZE=16M SECONDS_EACH=1
 
-eventually() {
-	local end=$((SECONDS + 60))
-	until "$@"; do
-		[ $SECONDS -lt $end ] || { echo "timed out after 60 s, waiting for: $*" >&2; return 1; }
-		sleep 1
-	done
-}
 state() {
 	local host
 	for host in $HOSTS; do
@@ -66,14 +62,14 @@ state() {
 is_clean() { state | diff "$tmp/before" -; }
 killed() {
 	tools/bench/bench.sh >"$tmp/out" &
-	eventually grep -q 'round trip' "$tmp/out"
+	until_true grep -q 'round trip' "$tmp/out"
 	kill -KILL $!
-	eventually is_clean
+	until_true is_clean
 }
 
 modprobe raft
 raftctl start own --node 1 --peer 1=10.77.0.1:7000 --log $DIR/own.log --log-size 1M 2>/dev/null
-accepts "bench: the machines answer" eventually state
+accepts "bench: the machines answer" until_true state
 state >"$tmp/before"
 accepts "bench: make bench" make -s -o build/raft-bench bench
 sed 's/^/# /' "$tmp/said"

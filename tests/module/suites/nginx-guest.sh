@@ -46,15 +46,15 @@ switch_on() {
 		exec nsenter "--net=/run/netns/n$1" unshare --pid --fork --mount --uts --ipc --cgroup "$0" inside "$1"
 	) >"$TMP/console.$1" 2>&1 &
 	until_true runs "$1" || fail "no systemd: $(cat "$TMP/console.$1")"
-	[ ! -e "$root/raft-tools.deb" ] || on "$1" dpkg -i /raft-tools.deb
+	[ ! -e "$root/raft-tools.deb" ] || container_exec "$1" dpkg -i /raft-tools.deb
 }
-# on I CMD...: run CMD as root on machine I.
-on() {
+# container_exec I CMD...: run CMD as root on machine I.
+container_exec() {
 	nsenter -t "$(cat "$TMP/systemd.$1")" --all --root --wd "${@:2}"
 }
 runs() {
 	head -n 2 "/sys/fs/cgroup/m$1/init.scope/cgroup.procs" 2>/dev/null | head -n 1 >"$TMP/systemd.$1"
-	[ -s "$TMP/systemd.$1" ] && on "$1" systemctl is-system-running 2>&1 | grep -qE '^(running|degraded)'
+	[ -s "$TMP/systemd.$1" ] && container_exec "$1" systemctl is-system-running 2>&1 | grep -qE '^(running|degraded)'
 }
 
 # Run each command of the manual page on its machine. The join commands get the token on stdin.
@@ -63,30 +63,30 @@ follow_page() {
 	example "$PAGE" "$SECTION" 1 | sed -E 's/^node(.)# /\1 /' >"$TMP/example"
 	: >"$TMP/token"
 	while read -r i command; do
-		on "$i" sh -euc "$command" <"$TMP/token" >"$TMP/out"
-		[ -s "$TMP/token" ] || on 1 raftctl token web >"$TMP/token"
+		container_exec "$i" sh -euc "$command" <"$TMP/token" >"$TMP/out"
+		[ -s "$TMP/token" ] || container_exec 1 raftctl token web >"$TMP/token"
 	done <"$TMP/example"
 	enable=$(example "$PAGE" "$SECTION" 2)
-	for i in 1 2 3; do on $i sh -euc "$enable"; done
+	for i in 1 2 3; do container_exec $i sh -euc "$enable"; done
 }
 
-keeper_of() { on "$1" systemctl show -P MainPID raft-lead@web; }
+keeper_of() { container_exec "$1" systemctl show -P MainPID raft-lead@web; }
 
 # change_options I: repeat, change and remove the raftctl lead options on the serving machine I.
 change_options() {
 	local before
 	before=$(keeper_of "$1")
-	on "$1" sh -c "$enable"
-	refused 2 'no interface' on "$1" sh -c "${enable/eth0/eht0}"
+	container_exec "$1" sh -c "$enable"
+	refused 2 'no interface' container_exec "$1" sh -c "${enable/eth0/eht0}"
 	is "$(keeper_of "$1")" "$before" "the keeper after a repeated and a mistyped command"
 	# This change must fail, because raftctl lead refuses --fence in a container.
-	refused 1 'undoing the change' on "$1" sh -c "$enable --fence"
-	is "$(on "$1" raftctl lead web --show)" "$enable" "the options after a failed change"
+	refused 1 'undoing the change' container_exec "$1" sh -c "$enable --fence"
+	is "$(container_exec "$1" raftctl lead web --show)" "$enable" "the options after a failed change"
 	isnt "$(keeper_of "$1")" 0 "the keeper after a failed change"
 	moved "a restart"
-	on "$1" raftctl lead web --disable
-	is "$(keeper_of "$1") $(on "$1" systemctl is-enabled raft-lead@web)" "0 disabled" "after --disable"
-	on "$1" sh -c "$enable --fall 2 --post-up true --pre-down true"
+	container_exec "$1" raftctl lead web --disable
+	is "$(keeper_of "$1") $(container_exec "$1" systemctl is-enabled raft-lead@web)" "0 disabled" "after --disable"
+	container_exec "$1" sh -c "$enable --fall 2 --post-up true --pre-down true"
 }
 
 # served_by: fetch the serving machine's name from the service address, as an outside client.
@@ -95,7 +95,7 @@ served_by() { ns 4 curl -sf -m 1 http://10.77.0.10/machine; }
 moves_from() {
 	by=$(served_by) && [ -n "$by" ] && [ "$by" != "$1" ]
 }
-moved() { until_true moves_from "$by" || fail "$1: nobody serves it: $(for i in 1 2 3; do on "$i" systemctl status --no-pager raft-lead@web; done 2>&1)"; }
+moved() { until_true moves_from "$by" || fail "$1: nobody serves it: $(for i in 1 2 3; do container_exec "$i" systemctl status --no-pager raft-lead@web; done 2>&1)"; }
 
 t_nginx() {
 	local i by=''
@@ -103,27 +103,27 @@ t_nginx() {
 	follow_page
 	moved "the first start"
 	i=${by#machine }
-	on "$i" systemctl status --no-pager raft-lead@web | grep "Status: .the service runs on node $i" >&2 || fail "the status of web does not say where it is"
+	container_exec "$i" systemctl status --no-pager raft-lead@web | grep "Status: .the service runs on node $i" >&2 || fail "the status of web does not say where it is"
 
-	on "$i" raftctl transfer web $((i % 3 + 1))
+	container_exec "$i" raftctl transfer web $((i % 3 + 1))
 	moved "raftctl transfer"
 	is "$by" "machine $((i % 3 + 1))" "it is served by"
 
 	i=${by#machine }
-	on "$i" systemctl stop raft@web
+	container_exec "$i" systemctl stop raft@web
 	moved "systemctl stop"
-	on "$i" systemctl start raft@web
-	until_true on "$i" systemctl -q is-active raft-lead@web || fail "the keeper does not start with its group"
+	container_exec "$i" systemctl start raft@web
+	until_true container_exec "$i" systemctl -q is-active raft-lead@web || fail "the keeper does not start with its group"
 
 	change_options "${by#machine }"
 
 	i=${by#machine }
-	on "$i" systemctl kill --signal STOP nginx
+	container_exec "$i" systemctl kill --signal STOP nginx
 	moved "an nginx that hangs"
-	on "$i" systemctl kill --signal CONT nginx
+	container_exec "$i" systemctl kill --signal CONT nginx
 
 	i=${by#machine }
-	on "$i" systemctl kill --signal KILL raft-lead@web
+	container_exec "$i" systemctl kill --signal KILL raft-lead@web
 	moved "a unit that is killed"
 
 	# Simulate a power-off: kill the container and delete its network.

@@ -47,7 +47,7 @@ count_lines() { if [ -e "$1" ]; then grep -cE -- "${2:-}" "$1" || :; else echo 0
 finish() {
 	local role i
 	for role; do : >"$TMP/finish.$role"; done
-	for role; do for i in 1 2 3; do eventually test -e "$TMP/ended.$role.$i" || fail "$role does not end on node $i"; done; done
+	for role; do for i in 1 2 3; do until_true_or_complaint test -e "$TMP/ended.$role.$i" || fail "$role does not end on node $i"; done; done
 }
 
 # linearizable MODEL FILE...: checks the operations in these files with lincheck.
@@ -73,8 +73,9 @@ weaken() {
 
 # --- The driver --------------------------------------------------------------
 
-# eventually CMD...: like until_true, but polls less often, because simulated seconds are cheap.
-eventually() {
+# until_true_or_complaint CMD...: like until_true, but ends the test as soon as a program complains.
+# It polls less often, because simulated seconds are cheap.
+until_true_or_complaint() {
 	local end=$((SECONDS + RAFT_PATIENCE))
 	until "$@"; do
 		no_complaints
@@ -100,7 +101,7 @@ all_progress() {
 	local i before=()
 	for i in 1 2 3; do before[i]=$(progress $i); done
 	for i in 1 2 3; do
-		eventually has_progressed $i "${before[i]}" ||
+		until_true_or_complaint has_progressed $i "${before[i]}" ||
 			fail "no progress on node $i after '$(<"$TMP/fault")': $(tail -n 3 "$OUT"/*."$i".log | cut -c 1-200)"
 	done
 	no_complaints
