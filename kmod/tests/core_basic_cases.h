@@ -1,42 +1,42 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_basic_cases.h - cases of core_cases.h for elections, appends, and a slow or full disk.
+ * core_basic_cases.h - tests elections, replication, and slow or full disks.  Part of core_cases.h.
  */
 #ifndef _RAFT_CORE_BASIC_CASES_H
 #define _RAFT_CORE_BASIC_CASES_H
 
-static inline void case_config_is_checked(struct raft_case_env *env)
+/* raft_config_check() rejects invalid node ids, timeouts and limits. */
+static inline void case_invalid_settings_rejected(struct raft_case_env *env)
 {
-	struct case_cluster *c = env->alloc(env, sizeof(*c));
 	struct raft_config cfg = case_config(1);
 
-	c->env = env;
-	CASE_EXPECT(c, !raft_config_check(&cfg));
+	CASE_EXPECT(env, !raft_config_check(&cfg));
 	cfg.id = 0;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.incarnation = 0;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.members[1].id = 1;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.members[2].id = 0;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.n_members = RAFT_MAX_NODES + 1;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.heartbeat = cfg.election_timeout;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.max_inflight = RAFT_MAX_INFLIGHT + 1;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 	cfg = case_config(1);
 	cfg.max_batch = 0;
-	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	CASE_EXPECT(env, raft_config_check(&cfg) == -EINVAL);
 }
 
+/* After an election, all nodes know the leader, and have stored and committed its no-op. */
 static inline void case_elects_and_commits_noop(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -50,7 +50,7 @@ static inline void case_elects_and_commits_noop(struct raft_case_env *env)
 	}
 }
 
-/* Pitfall 3: no RequestVote, vote or count before the vote is on disk. */
+/* A node sends no vote request and no vote until its own vote is durable (pitfall 3). */
 static inline void case_vote_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
@@ -74,7 +74,7 @@ static inline void case_vote_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 }
 
-/* Pitfalls 17, 18: nobody's entry counts before its own disk has it. */
+/* A node counts toward committing an entry only once its copy is durable (pitfalls 17, 18). */
 static inline void case_ack_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -91,13 +91,13 @@ static inline void case_ack_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 1);
 	case_persist(c, &c->nodes[2]);
 	case_settle(c);
-	/* Two of three have it, the leader itself does not. */
+	/* The two followers are a majority, so the leader commits without its own copy. */
 	CASE_EXPECT(c, case_status(c, 1)->commit == 2);
 	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
 }
 
-/* Pitfall 17: PERSISTED for an index whose entry has been replaced. */
-static inline void case_persisted_aba(struct raft_case_env *env)
+/* A write completion with the wrong term does not make an entry durable (pitfall 17). */
+static inline void case_persisted_with_wrong_term(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event ev = { .type = RAFT_EV_PERSISTED };
@@ -112,10 +112,11 @@ static inline void case_persisted_aba(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
 	ev.persisted.term = 1;
 	case_step(c, n, &ev);
-	/* The batch was reported already: numbers do not come twice. */
+	/* A second completion of the same write is ignored, even with the right term. */
 	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
 }
 
+/* A follower forwards a proposal to the leader, and learns when it has been applied. */
 static inline void case_forwards_and_completes(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -144,12 +145,12 @@ static inline void case_forward_twice(struct raft_case_env *env)
 	case_deliver(c, &copy);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 1)->last == 2);
-	/* A gap is not appended either: the origin sends again. */
+	/* The leader does not append a proposal whose serial number leaves a gap. */
 	copy.m.serial = 5;
 	copy.entries[0].serial = 5;
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, case_status(c, 1)->last == 2);
-	/* Nor is what claims to be of somebody else. */
+	/* The leader does not append a proposal whose origin differs from its sender. */
 	copy.m.serial = 2;
 	copy.entries[0].serial = 2;
 	copy.entries[0].origin = 2;
@@ -157,7 +158,8 @@ static inline void case_forward_twice(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->last == 2);
 }
 
-static inline void case_refusals(struct raft_case_env *env)
+/* A proposal is refused if its size is invalid, too much is uncommitted, or the log is full. */
+static inline void case_proposal_limits(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_entry e = { .len = 10 };
@@ -170,7 +172,7 @@ static inline void case_refusals(struct raft_case_env *env)
 	CASE_EXPECT(c, c->nodes[0].up.refused == -EMSGSIZE);
 	CASE_EXPECT(c, !case_propose(c, 1, 0));
 	CASE_EXPECT(c, c->nodes[0].up.refused == -EMSGSIZE);
-	/* One always fits, the next one not: max_uncommitted is 4096. */
+	/* The first command may exceed max_uncommitted (4096 bytes), but the next must wait. */
 	CASE_EXPECT(c, case_propose(c, 1, 10000) == 1);
 	CASE_EXPECT(c, !case_propose(c, 1, 1));
 	CASE_EXPECT(c, c->nodes[0].up.refused == -EAGAIN);
@@ -182,7 +184,7 @@ static inline void case_refusals(struct raft_case_env *env)
 	ev.log_room = 0;
 	raft_step(c->nodes[0].r, &ev, &c->nodes[0].up);
 	CASE_EXPECT(c, c->nodes[0].up.refused == -ENOSPC);
-	/* A follower refuses nobody: it says that its log is full. */
+	/* A follower without room for an APPEND reports that its log is full. */
 	case_drop_all(c);
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 	for (i = c->head; c->ring[i].m.to != 2; i++)
@@ -193,21 +195,21 @@ static inline void case_refusals(struct raft_case_env *env)
 	take.now = c->now;
 	raft_step(c->nodes[1].r, &take, &c->nodes[1].up);
 	CASE_EXPECT(c, c->nodes[1].up.flags & RAFT_UP_FULL);
-	/* After a loss of power it could apply nothing, and so make no room. */
+	/* The follower stores the commit index, so that it can compact after a power failure. */
 	CASE_EXPECT(c, c->nodes[1].up.persist.what == RAFT_PERSIST_HARD_STATE &&
 		    c->nodes[1].up.persist.hs.commit == copy.m.commit);
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, !(c->nodes[1].up.flags & RAFT_UP_FULL));
 }
 
-/* Heartbeats and answers may wait in the socket while the thread is late. */
-static inline void case_late_tick(struct raft_case_env *env)
+/* No node acts on a timeout while earlier messages may still be unread in its socket. */
+static inline void case_timeout_waits_for_unread_messages(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event tick = { .type = RAFT_EV_TICK };
 	u32 id;
 
-	/* This CheckQuorum uses up the answers so far. */
+	/* Run CheckQuorum once, so that the replies received so far no longer count. */
 	c->now += 100 * CASE_MS;
 	case_step(c, &c->nodes[0], &tick);
 	c->now += 1000 * CASE_MS;
@@ -222,8 +224,8 @@ static inline void case_late_tick(struct raft_case_env *env)
 	}
 }
 
-/* So may the report of a write that began in the same pass. */
-static inline void case_late_report(struct raft_case_env *env)
+/* A leader does not step down for a slow disk while the write's completion may be unread. */
+static inline void case_timeout_waits_for_unread_completion(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event tick = { .type = RAFT_EV_TICK };
@@ -236,8 +238,8 @@ static inline void case_late_report(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 }
 
-/* A long command that waits must not hide a short one: a cut of the log may help that one. */
-static inline void case_full_tells_shortest(struct raft_case_env *env)
+/* A full log reports the shortest command refused in a step, which compaction may let in. */
+static inline void case_full_log_reports_shortest(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
 	const struct raft_update *up = &c->nodes[0].up;
@@ -255,7 +257,7 @@ static inline void case_full_tells_shortest(struct raft_case_env *env)
 	CASE_EXPECT(c, up->flags & RAFT_UP_FULL && up->full_len == 900);
 }
 
-/* Pitfall 36: a copy of a heartbeat does not keep a dead leader alive. */
+/* A replayed heartbeat does not reset a follower's election timer (pitfall 36). */
 static inline void case_replayed_heartbeat(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -275,7 +277,7 @@ static inline void case_replayed_heartbeat(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->leader == 1);
 }
 
-/* Pitfall 11: a late, shorter append does not cut what came after it. */
+/* A delayed APPEND does not truncate the entries that arrived after it (pitfall 11). */
 static inline void case_late_short_append(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -292,7 +294,7 @@ static inline void case_late_short_append(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
 }
 
-/* Pitfall 12: what is committed is not cut, whatever a leader says. */
+/* A follower keeps its committed entries, even if a leader contradicts them (pitfall 12). */
 static inline void case_contradiction_is_refused(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -317,7 +319,7 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	bad.entries[0].type = RAFT_ENTRY_NOOP;
 	case_deliver(c, &bad);
 	CASE_EXPECT(c, case_status(c, 2)->last == 3);
-	/* Now the same term claims another entry 2, which is committed. */
+	/* The same leader now tries to replace entry 1, which is committed. */
 	bad.m.prev_index = 0;
 	bad.m.prev_term = 0;
 	bad.m.seq++;
@@ -327,14 +329,14 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->commit == 2);
 }
 
-/* Pitfall 9: only what the message has verified is committed by its word. */
+/* A follower commits only entries that are known to match the leader's log (pitfall 9). */
 static inline void case_commit_only_verified(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct case_msg m = { 0 };
 	u32 i;
 
-	/* Node 2 gets a tail that nobody else has: its leader is cut off. */
+	/* Replicate entries 2 to 4 only to node 2, and drop its acknowledgments. */
 	for (i = 0; i < 3; i++) {
 		CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 		while (c->count && c->ring[c->head].m.to != 2) {
@@ -345,7 +347,7 @@ static inline void case_commit_only_verified(struct raft_case_env *env)
 		case_drop_all(c);
 	}
 	CASE_EXPECT(c, case_status(c, 2)->last == 4);
-	/* The next leader knows that entry 1 is the same, and has committed 4. */
+	/* A new leader announces commit index 4, but its APPEND shows only that entry 1 matches. */
 	m.m.type = RAFT_MSG_APPEND;
 	m.m.from = 3;
 	m.m.to = 2;
@@ -359,20 +361,21 @@ static inline void case_commit_only_verified(struct raft_case_env *env)
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 2)->leader == 3);
 	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
-	/* Nor by a heartbeat, whatever it says (pitfall 10). */
+	/* A heartbeat does not commit the unverified entries either (pitfall 10). */
 	m.m.type = RAFT_MSG_HEARTBEAT;
 	m.m.seq++;
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
 }
 
-static inline void case_absurd_messages(struct raft_case_env *env)
+/* A vote request with an invalid term or sender does not change the term (pitfall 56). */
+static inline void case_invalid_vote_requests(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct case_msg bad = { 0 };
 
 	bad.m.type = RAFT_MSG_VOTE;
-	/* Without this flag, loyalty to the leader would hide the checks. */
+	/* Without this flag, node 2 would ignore any vote request, because it has a leader. */
 	bad.m.flags = RAFT_MSG_TRANSFER;
 	bad.m.to = 2;
 	bad.m.from_inc = 1000;
@@ -381,7 +384,7 @@ static inline void case_absurd_messages(struct raft_case_env *env)
 	bad.m.from = 3;
 	case_deliver(c, &bad);
 	CASE_EXPECT(c, case_status(c, 2)->term == 1);
-	/* Strangers and oneself are not believed (pitfall 27). */
+	/* Requests from a non-member, or from the receiver's own id, are ignored. */
 	bad.m.term = 50;
 	bad.m.from = 9;
 	case_deliver(c, &bad);
@@ -391,7 +394,7 @@ static inline void case_absurd_messages(struct raft_case_env *env)
 	CASE_EXPECT(c, !c->nodes[1].up.n_msgs);
 }
 
-/* Fail-stop: nothing leaves, proposals are refused, the data stays. */
+/* After a disk error, a node keeps its log, but refuses proposals and sends no messages. */
 static inline void case_disk_failure(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -413,8 +416,8 @@ static inline void case_disk_failure(struct raft_case_env *env)
 	CASE_EXPECT(c, !c->nodes[0].up.n_msgs);
 }
 
-/* Raft 5.4.2: the window and the batch bound what is on the way. */
-static inline void case_window_is_bounded(struct raft_case_env *env)
+/* A leader has at most max_inflight unacknowledged APPENDs per follower. */
+static inline void case_inflight_is_bounded(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_peer_status peer;
@@ -431,7 +434,7 @@ static inline void case_window_is_bounded(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->peers[0].inflight == 0);
 }
 
-/* Node 3 gets everything, but its log takes nothing. */
+/* Deliver the next message.  If it is for node 3, that node's log is full. */
 static inline void case_deliver_without_room(struct case_cluster *c)
 {
 	struct case_msg m = c->ring[c->head];
@@ -450,7 +453,7 @@ static inline void case_deliver_without_room(struct case_cluster *c)
 	case_take_update(c, n);
 }
 
-/* A peer whose log is full is not sent the same entries round and round. */
+/* A leader does not keep resending entries to a follower whose log is full. */
 static inline void case_full_peer_is_not_flooded(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -467,7 +470,7 @@ static inline void case_full_peer_is_not_flooded(struct raft_case_env *env)
 	CASE_EXPECT(c, !c->count);
 	CASE_EXPECT(c, case_status(c, 1)->commit == CASE_ENTRIES + 5);
 	CASE_EXPECT(c, case_status(c, 3)->last == 1);
-	/* If it lasts the leader says so. */
+	/* The leader's status shows the follower as full only after repeated refusals. */
 	CASE_EXPECT(c, !case_status(c, 1)->peers[1].full);
 	for (rounds = 0; rounds < 3; rounds++) {
 		c->now += 10 * CASE_MS;
@@ -477,7 +480,7 @@ static inline void case_full_peer_is_not_flooded(struct raft_case_env *env)
 	}
 	CASE_EXPECT(c, case_status(c, 1)->peers[1].full);
 	CASE_EXPECT(c, !c->status.peers[0].full);
-	/* With room again, a sign of life is enough. */
+	/* Once the follower has room, one heartbeat restarts replication. */
 	c->now += 10 * CASE_MS;
 	case_step(c, &c->nodes[0], &ev);
 	case_settle(c);
@@ -485,8 +488,8 @@ static inline void case_full_peer_is_not_flooded(struct raft_case_env *env)
 	CASE_EXPECT(c, !case_status(c, 1)->peers[1].full);
 }
 
-/* To node 3, which has only heard of boots of which it is told here. */
-static inline void case_leader_says(struct case_cluster *c, u32 from, u64 term,
+/* Deliver an APPEND to node 3, with @n no-ops of @entry_term after index @prev. */
+static inline void case_append_to_3(struct case_cluster *c, u32 from, u64 term,
 				    u64 prev, u32 n, u64 entry_term)
 {
 	struct case_msg m = { .m = {
@@ -515,17 +518,19 @@ static inline void case_written(struct case_cluster *c, u64 seq, u64 index,
 }
 
 /*
- * Pitfall 17: index 2 is of term 1, then of term 2, then of term 1 again; the
- * report of the first write comes last, and the second write cuts it.
+ * The completion of a write that was truncated since makes no entry durable (pitfall 17).
+ *
+ * Entry 2 has term 1, then term 2, then term 1 again.  So the first write matches the log, although
+ * the second write will overwrite it on disk.
  */
-static inline void case_aba_of_the_same_term(struct raft_case_env *env)
+static inline void case_persisted_after_truncation(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
 
-	case_leader_says(c, 1, 1, 0, 2, 1);
-	case_leader_says(c, 2, 2, 1, 1, 2);
-	case_leader_says(c, 1, 3, 1, 0, 0);
-	case_leader_says(c, 1, 3, 1, 1, 1);
+	case_append_to_3(c, 1, 1, 0, 2, 1);
+	case_append_to_3(c, 2, 2, 1, 1, 2);
+	case_append_to_3(c, 1, 3, 1, 0, 0);
+	case_append_to_3(c, 1, 3, 1, 1, 1);
 	CASE_EXPECT(c, c->nodes[2].up.persist.seq == 4);
 	case_written(c, 1, 2, 1);
 	CASE_EXPECT(c, case_status(c, 3)->durable < 2);

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_cluster.h - three nodes in one thread, for the cases of core_cases.h: messages in a ring,
- * disks that complete when told.
+ * core_cluster.h - a cluster of three cores in one thread, for the cases of core_cases.h.
  *
- * What needs time, loss or crashes is a scenario, not a case.
+ * Messages wait in a queue, and disk writes stay pending, until the case processes them.  For
+ * complex timing, packet loss or crashes, write a simulator scenario instead.
  */
 #ifndef _RAFT_CORE_CLUSTER_H
 #define _RAFT_CORE_CLUSTER_H
 
 #include "core/raft_core.h"
+#include "expect.h"
 
 #define CASE_NODES	3
 #define CASE_EXTENTS	16
@@ -17,17 +18,14 @@
 #define CASE_MS		1000000ULL
 
 /**
- * struct raft_case_env - what the surroundings lend to a case
- * @alloc: zeroed memory that the surroundings free after the case
- * @payload: a payload of RAFT_CONFIG_BYTES, the core gives it back
- * @expect: report; must not return if @ok is false.  @what names the file, too
- * @ctx: theirs
+ * struct raft_case_env - the services that KUnit or the host provides to a case
+ * @alloc: returns zeroed memory, which is freed after the case
+ * @payload: returns a payload of RAFT_CONFIG_BYTES, with a reference for the core
+ * @ctx: identifies the running test for CASE_EXPECT()
  */
 struct raft_case_env {
 	void *(*alloc)(struct raft_case_env *env, size_t bytes);
 	void *(*payload)(struct raft_case_env *env);
-	void (*expect)(struct raft_case_env *env, bool ok, const char *what,
-		       int line);
 	void *ctx;
 };
 
@@ -50,20 +48,22 @@ struct case_node {
 };
 
 /**
- * struct case_cluster - three nodes, ids 1 to 3, at nodes[0] to nodes[2]
- * @env: the surroundings
- * @nodes: the nodes
- * @ring: messages on the way
- * @head: first of them
- * @count: their number
- * @sent: messages ever sent, by type; [0] counts what a case made up
- * @lazy: those of them that could wait
- * @now: ns
- * @ahead: by how much the clock is ahead that is corrected, ns
- * @status: of the node that was asked last
+ * struct case_cluster - three nodes and the network between them
+ * @env: the allocators
+ * @ctx: identifies the running test for CASE_EXPECT()
+ * @nodes: the nodes with the ids 1 to 3
+ * @ring: the queue of undelivered messages
+ * @head: position of the oldest message in @ring
+ * @count: number of messages in @ring
+ * @sent: number of messages sent, by type; [0] counts the messages that the case forged
+ * @lazy: number of lazy messages sent, which only announce a commit
+ * @now: the time on the lease clock, in ns
+ * @ahead: how far the monotonic clock is ahead of the lease clock, in ns
+ * @status: the result of the last case_status()
  */
 struct case_cluster {
 	struct raft_case_env *env;
+	void *ctx;
 	struct case_node nodes[CASE_NODES];
 	struct case_msg ring[CASE_MSGS];
 	u32 head;
@@ -75,9 +75,7 @@ struct case_cluster {
 	struct raft_status status;
 };
 
-#define CASE_EXPECT(c, cond) \
-	((c)->env->expect((c)->env, (cond), __FILE__ ": " #cond, __LINE__))
-
+/* Queue the messages of node @n's last step, and record its disk write as pending. */
 static inline void case_take_update(struct case_cluster *c,
 				    struct case_node *n)
 {
@@ -149,7 +147,7 @@ static inline void case_deliver(struct case_cluster *c,
 		case_step(c, &c->nodes[copy.m.to - 1], &ev);
 }
 
-/* Deliver and write until nothing is left; stalled disks stay so. */
+/* Deliver messages and complete disk writes until only the writes of stalled disks remain. */
 static inline void case_settle(struct case_cluster *c)
 {
 	u32 i, rounds = 0;
@@ -203,13 +201,22 @@ static inline struct raft_config case_config(u32 id)
 	return cfg;
 }
 
-static inline struct case_cluster *case_cluster_new(struct raft_case_env *env)
+/* Return a cluster whose nodes have no cores yet. */
+static inline struct case_cluster *case_cluster_alloc(struct raft_case_env *env)
 {
 	struct case_cluster *c = env->alloc(env, sizeof(*c));
+
+	c->env = env;
+	c->ctx = env->ctx;
+	return c;
+}
+
+static inline struct case_cluster *case_cluster_new(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_cluster_alloc(env);
 	struct raft_hard_state hs = { 0 };
 	u32 i;
 
-	c->env = env;
 	c->now = CASE_MS;
 	for (i = 0; i < CASE_NODES; i++) {
 		struct raft_config cfg = case_config(i + 1);

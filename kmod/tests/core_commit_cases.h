@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_commit_cases.h - cases for what the core tells its shell of commits: core_cases.h.
+ * core_commit_cases.h - tests the messages and writes that lead to a commit.  Part of core_cases.h.
  */
 #ifndef _RAFT_CORE_COMMIT_CASES_H
 #define _RAFT_CORE_COMMIT_CASES_H
 
 #include "format/wire.h"
 
+/* A leader may defer handling its own write completion until a follower acknowledges the entry. */
 static inline void case_persisted_can_wait(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -24,14 +25,14 @@ static inline void case_persisted_can_wait(struct raft_case_env *env)
 	n[1].disk_stalls = false;
 	case_settle(c);
 	CASE_EXPECT(c, !raft_persisted_can_wait(n[0].r));
-	/* After both, only a snapshot might. */
+	/* The followers commit the entry, but a snapshot may still need the leader's write. */
 	n[2].disk_stalls = false;
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 1)->commit == 2 && !raft_persisted_can_wait(n[0].r));
 }
 
-/* A follower with more writes in flight than held replies still acknowledges the first ones. */
-static inline void case_acks_thinned(struct raft_case_env *env)
+/* A follower still acknowledges its early writes after its queue of pending replies overflows. */
+static inline void case_ack_queue_overflow(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct case_node *follower = &c->nodes[1];
@@ -59,26 +60,26 @@ static inline void case_acks_thinned(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit + 3 >= index);
 }
 
-/* What only tells of a commit may wait, unless the receiver proposed it. */
-static inline void case_lazy_notice(struct raft_case_env *env)
+/* A commit notification may be delayed (it is "lazy"), unless its receiver proposed the entry. */
+static inline void case_lazy_commit_notification(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	u32 lazy = c->lazy, appends = c->sent[RAFT_MSG_APPEND];
 
-	/* Two appends with the entry, then two without. */
+	/* Each follower gets one APPEND with the entry, and one that announces the commit. */
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_APPEND] == appends + 4);
 	CASE_EXPECT(c, c->lazy == lazy + 2);
-	/* Node 2 has a caller who waits, node 3 has not. */
+	/* Node 2 waits for its own proposal, so only the notification to node 3 is lazy. */
 	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_APPEND] == appends + 8);
 	CASE_EXPECT(c, c->lazy == lazy + 3);
 }
 
-/* On a slow line the proposals are only late.  Copies of all of them would delay them more. */
-static inline void case_forward_probe(struct raft_case_env *env)
+/* After a timeout, a follower resends only one FORWARD, so that it cannot flood a slow link. */
+static inline void case_forward_resends_one(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event tick = { .type = RAFT_EV_TICK };
@@ -94,13 +95,13 @@ static inline void case_forward_probe(struct raft_case_env *env)
 		case_step(c, &c->nodes[1], &tick);
 		CASE_EXPECT(c, c->sent[RAFT_MSG_FORWARD] == sent + 1);
 	}
-	/* The others follow without another time-out. */
+	/* The remaining proposals follow without another timeout. */
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 2)->commit == commit + 3 * CASE_ENTRIES);
 }
 
-/* What was sent may be encoded again, as long as the sender would still say it. */
-static inline void case_sent_before(struct raft_case_env *env)
+/* The entries of a sent APPEND can be looked up for a resend only while the sender still leads. */
+static inline void case_resend_only_while_leader(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft *first = c->nodes[0].r;
@@ -120,7 +121,7 @@ static inline void case_sent_before(struct raft_case_env *env)
 	CASE_EXPECT(c, !raft_msg_entry(first, &m, 0, &e));
 }
 
-/* Node 1 leads and 2 follows; what 3 is sent is lost. */
+/* Like case_settle(), but drop all messages to node 3. */
 static inline void case_settle_without_3(struct case_cluster *c)
 {
 	u32 i, rounds = 0;
@@ -140,8 +141,11 @@ static inline void case_settle_without_3(struct case_cluster *c)
 	}
 }
 
-/* An append to node 3, which has all up to @has: contiguous, and not too large. */
-static inline u64 case_packed(struct case_cluster *c, const struct case_msg *m, u64 has)
+/*
+ * Check that APPEND @m continues at index @has + 1 and obeys the size limit.
+ * Return its last index.
+ */
+static inline u64 case_check_packed(struct case_cluster *c, const struct case_msg *m, u64 has)
 {
 	const struct raft_entry *e;
 	u64 bytes = 0;
@@ -157,7 +161,7 @@ static inline u64 case_packed(struct case_cluster *c, const struct case_msg *m, 
 	return has + i;
 }
 
-/* Pitfall 51: large and small entries are packed as they come, and none is left out. */
+/* Packing entries of mixed sizes into APPENDs skips no entry (pitfall 51). */
 static inline void case_packing(struct raft_case_env *env)
 {
 	static const u32 len[] = { 10, 32000, 10, 20000, 20000, 60000, 10, 10, 3000 };
@@ -183,7 +187,7 @@ static inline void case_packing(struct raft_case_env *env)
 			c->count--;
 			if (m->m.to == 3 && m->m.type == RAFT_MSG_APPEND &&
 			    m->m.n_entries && m->m.prev_index >= has)
-				has = case_packed(c, m, has);
+				has = case_check_packed(c, m, has);
 			case_deliver(c, m);
 		}
 	}

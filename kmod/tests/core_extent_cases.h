@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_extent_cases.h - cases of core_cases.h for memory that the core has only while
- * it needs it; included by it.
+ * core_extent_cases.h - tests the core's use of extents, the blocks of memory that its caller
+ * supplies.  Part of core_cases.h.
  */
 #ifndef _RAFT_CORE_EXTENT_CASES_H
 #define _RAFT_CORE_EXTENT_CASES_H
 
-/* All spare memory of a core goes. */
+/* Take away all spare extents of @r, and attach it to the empty pool @none. */
 static inline void case_no_extents(struct raft *r, struct raft_extent_pool *none)
 {
 	none->first = NULL;
@@ -16,9 +16,9 @@ static inline void case_no_extents(struct raft *r, struct raft_extent_pool *none
 		;
 }
 
-/* As case_step(), but no memory is given. */
-static inline void case_step_bare(struct case_cluster *c, struct case_node *n,
-				  struct raft_event *ev)
+/* Like case_step(), but give the core no new memory. */
+static inline void case_step_no_refill(struct case_cluster *c, struct case_node *n,
+				       struct raft_event *ev)
 {
 	ev->now = c->now;
 	ev->boot_now = c->now;
@@ -27,8 +27,8 @@ static inline void case_step_bare(struct case_cluster *c, struct case_node *n,
 	case_take_update(c, n);
 }
 
-/* The ring of pending proposals goes round, and is as full as it can be. */
-static inline void case_pending_goes_round(struct raft_case_env *env)
+/* Proposals keep their order when the ring of pending proposals fills up and wraps around. */
+static inline void case_pending_ring_wraps(struct raft_case_env *env)
 {
 	static const u32 burst[] = { 700, RAFT_MAX_PENDING, 3, 1020, 257 };
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -62,7 +62,7 @@ static inline void case_pending_goes_round(struct raft_case_env *env)
 		CASE_EXPECT(c, raft_entry_at(n->r, i)->serial == i - 1);
 }
 
-/* Without memory a proposal is refused, and taken when there is some. */
+/* A proposal fails with -ENOMEM while the core has no spare memory, and succeeds after a refill. */
 static inline void case_propose_without_memory(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -74,20 +74,20 @@ static inline void case_propose_without_memory(struct raft_case_env *env)
 	ev.propose.entries = &e;
 	ev.propose.n = 1;
 	case_no_extents(n->r, &none);
-	case_step_bare(c, n, &ev);
+	case_step_no_refill(c, n, &ev);
 	CASE_EXPECT(c, !n->up.accepted && n->up.refused == -ENOMEM);
 	CASE_EXPECT(c, case_propose(c, 1, 4) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, raft_applied_serial(n->r) == 1);
-	/* What it had for it is there for the next one. */
+	/* The spare extents in the pool are enough for another proposal, without a refill. */
 	CASE_EXPECT(c, none.n);
-	case_step_bare(c, n, &ev);
+	case_step_no_refill(c, n, &ev);
 	CASE_EXPECT(c, n->up.accepted == 1);
 	case_settle(c);
 	CASE_EXPECT(c, raft_applied_serial(n->r) == 2);
 }
 
-/* Without memory to note what is on its way nothing is sent, until a heartbeat. */
+/* A leader without memory to track in-flight APPENDs delays them until it gets memory. */
 static inline void case_send_without_memory(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -100,13 +100,13 @@ static inline void case_send_without_memory(struct raft_case_env *env)
 	case_propose(c, 1, 4);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 2)->last == 2);
-	/* One for the proposal, and none for its way to others. */
+	/* Supply one extent.  The proposal uses it up, so none is left to track APPENDs. */
 	case_no_extents(n->r, &none);
 	raft_extent_refill(n->r, c->env->alloc(c->env, raft_extent_size()));
 	ev.propose.entries = &e;
 	ev.propose.n = 1;
 	sent = c->sent[RAFT_MSG_APPEND];
-	case_step_bare(c, n, &ev);
+	case_step_no_refill(c, n, &ev);
 	CASE_EXPECT(c, n->up.accepted == 1);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_APPEND] == sent);
 	case_settle(c);
@@ -114,7 +114,7 @@ static inline void case_send_without_memory(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 3);
 }
 
-/* Terms of what leaves the memory need some; it stays as long as there is none. */
+/* Eviction fails and keeps the entries if there is no memory to record their terms. */
 static inline void case_evict_without_memory(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -132,10 +132,7 @@ static inline void case_evict_without_memory(struct raft_case_env *env)
 	case_grow(c, 30);
 }
 
-/*
- * Two cores that one thread steps: what the log of one does not need any more is for
- * the other, what both do not need is given back, and who leaves takes nothing along.
- */
+/* Cores that share a pool reuse each other's extents, and a core that leaves takes no spares. */
 static inline void case_extents_shared(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * core_kunit.c - the cases of core_cases.h on the core as the kernel built it.
+ * core_kunit.c - runs the cases of core_cases.h in the kernel.
  */
 #include <kunit/test.h>
 #include <linux/string.h>
@@ -17,7 +17,7 @@ static void *case_alloc(struct raft_case_env *env, size_t bytes)
 	return p;
 }
 
-/* The cores of a case end with its memory, and give no reference back. */
+/* A case never destroys its cores, so discard the references that they still hold. */
 static void payload_free(struct kunit_resource *res)
 {
 	struct raft_payload *p = res->data;
@@ -33,21 +33,13 @@ static void *case_payload(struct raft_case_env *env)
 						    GFP_KERNEL);
 
 	KUNIT_ASSERT_NOT_ERR_OR_NULL(test, p);
-	/* Ours, so that it lasts until then. */
+	/* This extra reference keeps the payload alive until payload_free(). */
 	raft_payload_get(p);
 	memset(p->data, 0, p->len);
 	KUNIT_ASSERT_NOT_NULL(test, kunit_alloc_resource(test, NULL,
 							 payload_free,
 							 GFP_KERNEL, p));
 	return p;
-}
-
-static void case_expect(struct raft_case_env *env, bool ok, const char *what,
-			int line)
-{
-	struct kunit *test = env->ctx;
-
-	KUNIT_ASSERT_TRUE_MSG(test, ok, "line %d of %s", line, what);
 }
 
 static void case_name(const struct raft_case *c, char *desc)
@@ -63,7 +55,6 @@ static void core_case(struct kunit *test)
 	struct raft_case_env env = {
 		.alloc = case_alloc,
 		.payload = case_payload,
-		.expect = case_expect,
 		.ctx = test,
 	};
 

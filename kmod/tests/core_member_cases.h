@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_member_cases.h - cases of core_cases.h for members, transfers, reads and
- * client sessions; included by it.
+ * core_member_cases.h - tests membership changes, leadership transfer, reads and client sessions.
+ * Part of core_cases.h.
  *
- * Each shows one rule from end to end, so that the core as the kernel's compiler
- * built it has seen all of them.  What can go wrong in between is in scenarios.
+ * Each case shows one rule, so that every feature also runs in the kernel's build of the core.  The
+ * simulator's scenarios cover the faults.
  */
 #ifndef _RAFT_CORE_MEMBER_CASES_H
 #define _RAFT_CORE_MEMBER_CASES_H
@@ -24,6 +24,7 @@ static inline void case_change(struct case_cluster *c, u32 id,
 	case_step(c, &c->nodes[id - 1], &ev);
 }
 
+/* Return the flags of @subject in node @id's configuration, or U32_MAX if it is not a member. */
 static inline u32 case_flags(struct case_cluster *c, u32 id, u32 subject)
 {
 	const struct raft_membership *m = raft_membership(c->nodes[id - 1].r);
@@ -35,7 +36,7 @@ static inline u32 case_flags(struct case_cluster *c, u32 id, u32 subject)
 	return U32_MAX;
 }
 
-/* In force when appended, decided when committed, the same everywhere. */
+/* A change of a member's role takes effect when it is appended, and then reaches all nodes. */
 static inline void case_demote_and_promote(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -56,7 +57,7 @@ static inline void case_demote_and_promote(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 3)->role == RAFT_FOLLOWER);
 }
 
-/* Heartbeats go on for a while, and nobody campaigns. */
+/* Run @n heartbeat rounds of node 1.  The followers' timers do not fire. */
 static inline void case_heartbeats(struct case_cluster *c, u32 n)
 {
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -69,10 +70,11 @@ static inline void case_heartbeats(struct case_cluster *c, u32 n)
 }
 
 /*
- * Leaders on a node whose heartbeats have one interval send them at the same times,
- * whenever they began, also after a late one, and never later than they said.
+ * Heartbeats are due at a fixed phase of their interval, even after a late tick.
+ *
+ * So the groups on one machine send their heartbeats together.
  */
-static inline void case_heartbeats_together(struct raft_case_env *env)
+static inline void case_heartbeats_are_aligned(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event tick = { .type = RAFT_EV_TICK };
@@ -96,7 +98,7 @@ static inline void case_heartbeats_together(struct raft_case_env *env)
 	CASE_EXPECT(c, c->nodes[0].up.deadline == 100854 * CASE_MS / 1000);
 }
 
-/* What a node asks for itself changes no member, however late it comes. */
+/* A join request adds a new node as a learner, but never changes an existing member. */
 static inline void case_join(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -115,8 +117,8 @@ static inline void case_join(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->catching_up == 9);
 }
 
-/* Nobody is sent to where another one listens; case_change() gives each its own place. */
-static inline void case_place_is_taken(struct raft_case_env *env)
+/* A membership change cannot give two members the same address. */
+static inline void case_address_in_use(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event ev = { .type = RAFT_EV_CHANGE };
@@ -136,7 +138,7 @@ static inline void case_place_is_taken(struct raft_case_env *env)
 	item->m.id = 3;
 	case_step(c, &c->nodes[0], &ev);
 	CASE_EXPECT(c, c->nodes[0].up.change_result == -EADDRINUSE);
-	/* Unless that one leaves. */
+	/* The address can be reused if the same change removes its current user. */
 	change->joint = true;
 	change->n = 2;
 	item->op = RAFT_OP_ADD_LEARNER;
@@ -149,8 +151,8 @@ static inline void case_place_is_taken(struct raft_case_env *env)
 	CASE_EXPECT(c, case_flags(c, 2, 9) == RAFT_MEMBER_LEARNER);
 }
 
-/* Thesis 4.2.1: who is not there is given up, and all know who and why. */
-static inline void case_given_up(struct raft_case_env *env)
+/* A new voter that never catches up is removed, and all nodes report why (thesis 4.2.1). */
+static inline void case_catch_up_times_out(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	u32 id;
@@ -166,14 +168,14 @@ static inline void case_given_up(struct raft_case_env *env)
 		CASE_EXPECT(c, c->status.given_up_why == RAFT_CHANGE_GIVEN_UP);
 		CASE_EXPECT(c, c->status.given_up_index == 3);
 	}
-	/* It is tried again: that is over. */
+	/* A new attempt to add the node clears the report. */
 	case_change(c, 1, RAFT_OP_ADD_VOTER, 9, false);
 	case_settle(c);
 	CASE_EXPECT(c, !case_status(c, 2)->given_up);
 }
 
-/* A setting of each node's own, which others know by heartbeats only. */
-static inline void case_timeouts_are_told(struct raft_case_env *env)
+/* The leader and each follower learn each other's election timeout through heartbeats. */
+static inline void case_heartbeats_carry_timeouts(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_config cfg = case_config(2);
@@ -189,15 +191,15 @@ static inline void case_timeouts_are_told(struct raft_case_env *env)
 	CASE_EXPECT(c, !c->status.peers[1].election_timeout);
 }
 
-/* Pitfalls 19, 26: joint, and left without being asked. */
-static inline void case_joint_is_left(struct raft_case_env *env)
+/* A joint configuration needs both majorities, and then ends automatically (pitfalls 19, 26). */
+static inline void case_joint_configuration(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 
 	c->nodes[1].disk_stalls = true;
 	case_change(c, 1, RAFT_OP_DEMOTE, 3, true);
 	case_settle(c);
-	/* {1,2,3} and {1,2}: without node 2 the new half has no majority. */
+	/* The voters change from {1,2,3} to {1,2}.  The new set has no majority without node 2. */
 	CASE_EXPECT(c, case_status(c, 1)->joint);
 	CASE_EXPECT(c, case_status(c, 1)->commit == 1);
 	c->nodes[1].disk_stalls = false;
@@ -207,7 +209,7 @@ static inline void case_joint_is_left(struct raft_case_env *env)
 	CASE_EXPECT(c, case_flags(c, 2, 3) == RAFT_MEMBER_LEARNER);
 }
 
-/* It counts, has what it was given before, and gets no more commands. */
+/* A witness counts toward commits, but receives no commands, serves no reads and never leads. */
 static inline void case_witness(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -238,7 +240,7 @@ static inline void case_witness(struct raft_case_env *env)
 	CASE_EXPECT(c, c->nodes[0].up.change_result == -EINVAL);
 }
 
-/* Pitfall 22: what is cut from the log is not in force any more. */
+/* Truncating a configuration entry restores the previous configuration (pitfall 22). */
 static inline void case_change_is_rolled_back(struct raft_case_env *env)
 {
 	struct raft_event tick = { .type = RAFT_EV_TICK };
@@ -246,7 +248,7 @@ static inline void case_change_is_rolled_back(struct raft_case_env *env)
 
 	case_change(c, 1, RAFT_OP_REMOVE, 3, false);
 	CASE_EXPECT(c, case_flags(c, 1, 3) == U32_MAX);
-	/* The entry and its retransmission are lost, and the two others elect one of them. */
+	/* Drop the entry and its retransmission.  Nodes 2 and 3 then elect node 2. */
 	c->now += 200 * CASE_MS;
 	case_step(c, &c->nodes[0], &tick);
 	case_drop_all(c);
@@ -260,7 +262,7 @@ static inline void case_change_is_rolled_back(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->config_index == 0);
 }
 
-/* Thesis 3.10, pitfall 38: asked at a follower, despite vote leases. */
+/* A transfer that a follower requests succeeds although the old leader is alive (pitfall 38). */
 static inline void case_transfer(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -285,7 +287,7 @@ static inline u64 case_read(struct case_cluster *c, u32 id, bool lease)
 	return c->nodes[id - 1].up.read_id;
 }
 
-/* Pitfalls 42, 44: many readers cost a round or two of heartbeats. */
+/* A hundred concurrent reads need at most two heartbeat rounds. */
 static inline void case_readers_share_rounds(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -302,7 +304,7 @@ static inline void case_readers_share_rounds(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->read_rounds <= 2);
 }
 
-/* Without replies, node @id sends four batches, a quarter of a round trip apart. */
+/* Check that node @id sends four batches of reads without a reply, and then waits. */
 static inline void case_pace_reads(struct case_cluster *c, u32 id)
 {
 	const u64 round_trip = 4000;
@@ -328,6 +330,7 @@ static inline void case_pace_reads(struct case_cluster *c, u32 id)
 	CASE_EXPECT(c, n->up.read_done == last);
 }
 
+/* Leaders and followers have at most four read batches in flight, a quarter round trip apart. */
 static inline void case_read_batches_are_paced(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -336,7 +339,10 @@ static inline void case_read_batches_are_paced(struct raft_case_env *env)
 	case_pace_reads(c, 2);
 }
 
-/* Replies of a leader that was rolled back, and of a second leader of the term. */
+/*
+ * A follower ignores a read index below its commit index, and commits up to a read index only if it
+ * comes from its leader's current boot.
+ */
 static inline void case_read_reply_is_checked(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -363,7 +369,7 @@ static inline void case_read_reply_is_checked(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->last == 3 && case_status(c, 2)->commit == 2);
 }
 
-/* Pitfall 43: a lease answers at once, and not after it has ended. */
+/* A leader serves reads without a heartbeat round only until its lease expires (pitfall 43). */
 static inline void case_lease_ends(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -381,8 +387,11 @@ static inline void case_lease_ends(struct raft_case_env *env)
 	case_drop_all(c);
 }
 
-/* The clock may count too little of a sleep, or too much. */
-static inline void case_short_sleep(struct raft_case_env *env)
+/*
+ * A suspend ends a leader's lease, but does not shorten the time in which a follower refuses to
+ * vote.  The clock may have measured the suspend wrongly.
+ */
+static inline void case_suspend_and_leases(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -391,7 +400,9 @@ static inline void case_short_sleep(struct raft_case_env *env)
 	case_step(c, &c->nodes[0], &ev);
 	case_settle(c);
 	CASE_EXPECT(c, !case_read(c, 1, true));
-	/* The answers to these heartbeats come after the sleep. */
+	/*
+	 * The replies to these heartbeats arrive after the suspend, and must not renew the lease.
+	 */
 	c->now += 10 * CASE_MS;
 	case_step(c, &c->nodes[0], &ev);
 	raft_resume(c->nodes[0].r, c->now);
@@ -410,6 +421,7 @@ static inline void case_short_sleep(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 3)->term == 2);
 }
 
+/* Propose a command in session @client, or open a session if @client is 0.  Return the index. */
 static inline u64 case_client(struct case_cluster *c, u32 id, u64 client,
 			      u64 serial)
 {
@@ -429,8 +441,8 @@ static inline u64 case_client(struct case_cluster *c, u32 id, u64 client,
 	return case_status(c, id)->applied;
 }
 
-/* Thesis 6.3: repeated on another node it is not applied again. */
-static inline void case_client_repeats(struct raft_case_env *env)
+/* A client's command is applied once, even if it is retried on another node (thesis 6.3). */
+static inline void case_client_retry_applied_once(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	u64 client = case_client(c, 1, 0, 0);
@@ -456,7 +468,8 @@ static inline void case_client_repeats(struct raft_case_env *env)
 			       RAFT_ENTRY_DROPPED);
 }
 
-static inline void case_configs_are_checked(struct raft_case_env *env)
+/* A member list survives encoding and decoding, and a malformed one is rejected. */
+static inline void case_membership_encoding(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
 	struct raft_membership *m = env->alloc(env, sizeof(*m));
@@ -475,7 +488,7 @@ static inline void case_configs_are_checked(struct raft_case_env *env)
 	CASE_EXPECT(c, m->m[1].flags == (RAFT_MEMBER_LEARNER |
 					 RAFT_MEMBER_PROMOTE));
 	CASE_EXPECT(c, raft_membership_decode(m, buf, RAFT_CONFIG_BYTES - 1));
-	/* No byte that is not address or id can be anything else. */
+	/* Corrupt each byte, except node ids and addresses, which may have any value. */
 	for (i = 0; i < RAFT_CONFIG_BYTES; i++) {
 		bool free_byte = (i >= 4 && i < 8) || (i >= 16 && i < 20) ||
 				 (i >= 24 && i < 52) || (i >= 56 && i < 80);
@@ -487,13 +500,13 @@ static inline void case_configs_are_checked(struct raft_case_env *env)
 						      RAFT_CONFIG_BYTES));
 		buf[i] ^= 0x40;
 	}
-	/* Nobody is in it twice. */
+	/* Give the second member the id of the first. */
 	memcpy(buf + 48, buf + 16, 4);
 	CASE_EXPECT(c, raft_membership_decode(m, buf, RAFT_CONFIG_BYTES));
 }
 
-/* Who is leaving was a voter or a learner, and not both, nor on the way in. */
-static inline void case_who_leaves_was_one(struct raft_case_env *env)
+/* A member that is being removed must be either an old voter or a plain learner. */
+static inline void case_leaving_member_flags(struct raft_case_env *env)
 {
 	static const struct {
 		u32 flags;
@@ -523,10 +536,11 @@ static inline void case_who_leaves_was_one(struct raft_case_env *env)
 }
 
 /*
- * A node without members and entries votes for nobody, unless the operator says that it lost
- * nothing: in a group of two no leader could let it in.
+ * A node without a log or members votes only if the operator declares that it lost no data.
+ *
+ * A group of two needs this override, because it cannot elect a leader to readmit the node.
  */
-static inline void case_blank_lost_nothing(struct raft_case_env *env)
+static inline void case_blank_node_vote(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
 	struct raft_config cfg = case_config(1);
@@ -544,7 +558,7 @@ static inline void case_blank_lost_nothing(struct raft_case_env *env)
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	case_deliver(c, &m);
 	CASE_EXPECT(c, !case_status(c, 1)->vote);
-	/* Its disk says the same by then. */
+	/* Restart with the override, although the hard state now records a possible data loss. */
 	hs.reach = RAFT_REACH_LOST;
 	cfg.unproven = false;
 	n->r = env->alloc(env, raft_size());
@@ -554,8 +568,8 @@ static inline void case_blank_lost_nothing(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->vote == 2);
 }
 
-/* Node 2 sends node 1 a committed command.  Returns whether node 1 asks for a snapshot then. */
-static inline bool case_asks_after(struct case_cluster *c, u64 index)
+/* Send node 1 the committed entry @index, and return whether the node then asks for a snapshot. */
+static inline bool case_wants_snapshot_after(struct case_cluster *c, u64 index)
 {
 	struct case_node *n = &c->nodes[0];
 	struct case_msg m = { .m = {
@@ -577,7 +591,7 @@ static inline bool case_asks_after(struct case_cluster *c, u64 index)
 }
 
 /* A new node asks for its first snapshot only while its log is full. */
-static inline void case_blank_has_room_again(struct raft_case_env *env)
+static inline void case_blank_node_wants_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
 	struct raft_config cfg = case_config(1);
@@ -588,11 +602,11 @@ static inline void case_blank_has_room_again(struct raft_case_env *env)
 	n->r = env->alloc(env, raft_size());
 	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
-	CASE_EXPECT(c, !case_asks_after(c, 1));
+	CASE_EXPECT(c, !case_wants_snapshot_after(c, 1));
 	n->disk_full = true;
-	CASE_EXPECT(c, case_asks_after(c, 2));
+	CASE_EXPECT(c, case_wants_snapshot_after(c, 2));
 	n->disk_full = false;
-	CASE_EXPECT(c, !case_asks_after(c, 2));
+	CASE_EXPECT(c, !case_wants_snapshot_after(c, 2));
 }
 
 #endif /* _RAFT_CORE_MEMBER_CASES_H */

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_outsider_cases.h - cases for the pure core: messages that somebody made up.
- *
- * Part of core_cases.h.  What one message may do, and that the group goes on after it.
+ * core_outsider_cases.h - tests forged messages from a non-member.  Part of core_cases.h.
  */
 #ifndef _RAFT_CORE_OUTSIDER_CASES_H
 #define _RAFT_CORE_OUTSIDER_CASES_H
 
-/* Pitfall 56: a stranger leads in the last term that there is, as it says. */
-static inline void case_last_term(struct raft_case_env *env)
+/* A forged message with the maximum term does not exhaust the terms (pitfall 56). */
+static inline void case_forged_maximum_term(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct case_msg bad = { .m = {
@@ -29,7 +27,7 @@ static inline void case_last_term(struct raft_case_env *env)
 	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 3)->durable == case_status(c, 2)->commit);
-	/* Who was away, or is new, gets there: at once, or a minute later. */
+	/* A node jumps only part of the way to an implausible term, and at most once a minute. */
 	bad.m.type = RAFT_MSG_APPEND;
 	bad.m.term = RAFT_MAX_TERM / 2;
 	case_deliver(c, &bad);

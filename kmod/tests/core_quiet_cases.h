@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_quiet_cases.h - cases for heartbeats that need no answer: core_cases.h.
+ * core_quiet_cases.h - tests quiet heartbeats, which need no reply.  Part of core_cases.h.
  */
 #ifndef _RAFT_CORE_QUIET_CASES_H
 #define _RAFT_CORE_QUIET_CASES_H
@@ -10,8 +10,8 @@ static inline u32 case_answers(const struct case_cluster *c)
 	return c->sent[RAFT_MSG_HEARTBEAT_RESP];
 }
 
-/* It rests, and all have answered often enough. */
-static inline struct case_cluster *case_at_rest(struct raft_case_env *env)
+/* Return a cluster that has been idle for long enough that followers may skip replies. */
+static inline struct case_cluster *case_idle_cluster(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 
@@ -19,7 +19,7 @@ static inline struct case_cluster *case_at_rest(struct raft_case_env *env)
 	return c;
 }
 
-/* The next round, but for what happens to it. */
+/* Make the leader send its next round of heartbeats, but do not deliver them. */
 static inline void case_beat(struct case_cluster *c)
 {
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -28,13 +28,13 @@ static inline void case_beat(struct case_cluster *c)
 	case_step(c, &c->nodes[0], &ev);
 }
 
-/* Election timeout 100 ms: at 30 ms more than a quarter of it has passed. */
-static inline void case_idle_answers(struct raft_case_env *env)
+/* Idle followers answer only every third heartbeat, which is enough to renew the lease. */
+static inline void case_idle_followers_skip_replies(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	u32 before;
 
-	/* At first all answer. */
+	/* Both followers must answer eight heartbeats before they may skip a reply. */
 	before = case_answers(c);
 	case_heartbeats(c, 8);
 	CASE_EXPECT(c, case_answers(c) == before + 16);
@@ -47,14 +47,13 @@ static inline void case_idle_answers(struct raft_case_env *env)
 	CASE_EXPECT(c, case_answers(c) == before + 200);
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 	CASE_EXPECT(c, c->status.term == 1);
-	/* Of a lease less than a third is over at any time. */
 	CASE_EXPECT(c, c->status.lease_until >= c->now + 70 * CASE_MS);
 }
 
-/* The leader's read gets its round at once. The follower's read needs none. */
-static inline void case_read_at_rest(struct raft_case_env *env)
+/* In an idle group, a read on the leader costs one heartbeat round, and on a follower none. */
+static inline void case_read_while_idle(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_at_rest(env);
+	struct case_cluster *c = case_idle_cluster(env);
 	u32 before = case_answers(c), id;
 	u64 read;
 
@@ -66,13 +65,13 @@ static inline void case_read_at_rest(struct raft_case_env *env)
 	}
 }
 
-/* A sleep ends the lease, so the next round must bring a new one. */
-static inline void case_answers_after_sleep(struct raft_case_env *env)
+/* A suspend ends the leader's lease, so the next heartbeat requires replies that renew it. */
+static inline void case_replies_after_suspend(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_at_rest(env);
+	struct case_cluster *c = case_idle_cluster(env);
 	u32 i, before;
 
-	/* One round of three asks anyway. */
+	/* Try three rounds in a row, because every third round requires replies anyway. */
 	for (i = 0; i < 3; i++) {
 		raft_resume(c->nodes[0].r, c->now);
 		before = case_answers(c);
@@ -82,16 +81,16 @@ static inline void case_answers_after_sleep(struct raft_case_env *env)
 	}
 }
 
-/* An answer that is lost is asked for again in each round, and in eight more. */
-static inline void case_answer_lost(struct raft_case_env *env)
+/* After a lost reply, every heartbeat requires a reply until eight in a row have arrived. */
+static inline void case_lost_replies_end_quiet(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_at_rest(env);
+	struct case_cluster *c = case_idle_cluster(env);
 	u32 before, n = 0, i;
 
 	for (i = 0; i < 8; i++) {
 		case_beat(c);
 		before = case_answers(c);
-		/* Node 2 and node 3 get it, the leader gets nothing. */
+		/* Deliver the heartbeats, but drop the replies. */
 		while (c->count && c->ring[c->head].m.type == RAFT_MSG_HEARTBEAT) {
 			struct case_msg *m = &c->ring[c->head];
 
@@ -109,14 +108,14 @@ static inline void case_answer_lost(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 }
 
-/* Who has something else to say than the last time does not wait to be asked. */
-static inline void case_news_at_rest(struct raft_case_env *env)
+/* A follower whose settings have changed answers even a heartbeat that requires no reply. */
+static inline void case_changed_follower_replies(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_at_rest(env);
+	struct case_cluster *c = case_idle_cluster(env);
 	struct raft_config cfg = case_config(2);
 	u32 before;
 
-	/* The next two rounds ask nobody. */
+	/* Stop after a round with replies, so that the next two rounds require none. */
 	do {
 		before = case_answers(c);
 		case_heartbeats(c, 1);
@@ -133,10 +132,10 @@ static inline void case_news_at_rest(struct raft_case_env *env)
 	CASE_EXPECT(c, case_answers(c) == before + 1);
 }
 
-/* A mark does not silence a node of another boot, or one that hears a copy. */
-static inline void case_quiet_for_another(struct raft_case_env *env)
+/* A follower answers a quiet heartbeat that is a duplicate, or is meant for its earlier boot. */
+static inline void case_stale_quiet_heartbeat(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_at_rest(env);
+	struct case_cluster *c = case_idle_cluster(env);
 	struct case_msg copy;
 	u32 before;
 
@@ -156,14 +155,14 @@ static inline void case_quiet_for_another(struct raft_case_env *env)
 	CASE_EXPECT(c, case_answers(c) == before + 1);
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, case_answers(c) == before + 2);
-	/* Nor one that lacks what it is told of. */
+	/* The follower also answers if the heartbeat's commit index is beyond its log. */
 	copy.m.seq++;
 	copy.m.commit++;
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, case_answers(c) == before + 3);
 }
 
-/* How many heartbeats do reads cost, one after the other?  Node 3 may answer none. */
+/* Return the number of heartbeats for @reads sequential reads.  Node 3 replies only if @answers. */
 static inline u32 case_reads_cost(struct case_cluster *c, u32 reads, bool answers)
 {
 	u32 before = c->sent[RAFT_MSG_HEARTBEAT];
@@ -185,15 +184,15 @@ static inline u32 case_reads_cost(struct case_cluster *c, u32 reads, bool answer
 	return c->sent[RAFT_MSG_HEARTBEAT] - before;
 }
 
-/* Readers ask a majority again and again, and not who is far away or has no vote. */
-static inline void case_readers_spare_the_far(struct raft_case_env *env)
+/* The heartbeat rounds that confirm reads skip learners and unresponsive followers. */
+static inline void case_reads_skip_slow_nodes(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_event tick = { .type = RAFT_EV_TICK };
 
 	CASE_EXPECT(c, case_reads_cost(c, 100, true) == 200);
 	CASE_EXPECT(c, case_reads_cost(c, 100, false) < 120);
-	/* It is asked when all are, and then it counts again. */
+	/* Once node 3 has answered a periodic heartbeat, the rounds for reads include it again. */
 	c->now += 10 * CASE_MS;
 	case_step(c, &c->nodes[0], &tick);
 	case_settle(c);

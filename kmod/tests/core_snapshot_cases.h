@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_snapshot_cases.h - cases of core_cases.h for snapshots and the base of the
- * log; included by it.
+ * core_snapshot_cases.h - tests snapshots and log compaction.  Part of core_cases.h.
  *
- * The bytes of a snapshot are the core's image alone here: nothing follows it.
+ * These snapshots have no state machine data.  They consist of the image, which is Raft's own
+ * metadata: the members, the sessions and each node's last proposal.
  */
 #ifndef _RAFT_CORE_SNAPSHOT_CASES_H
 #define _RAFT_CORE_SNAPSHOT_CASES_H
@@ -42,17 +42,16 @@ static inline int case_compact(struct case_cluster *c, u32 id, u64 index)
 	return c->nodes[id - 1].up.refused;
 }
 
-/* A group of one node whose log has room for so many extents. */
+/* Return a group of one node, whose log can use up to @extents blocks of memory. */
 static inline struct case_cluster *case_alone(struct raft_case_env *env,
 					      u32 extents)
 {
-	struct case_cluster *c = env->alloc(env, sizeof(*c));
+	struct case_cluster *c = case_cluster_alloc(env);
 	struct raft_config cfg = case_config(1);
 	struct raft_hard_state hs = { 0 };
 	struct case_node *n = &c->nodes[0];
 
 	cfg.n_members = 1;
-	c->env = env;
 	c->now = CASE_MS;
 	n->r = env->alloc(env, raft_size());
 	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, extents));
@@ -72,8 +71,8 @@ static inline void case_grow(struct case_cluster *c, u64 to)
 	CASE_EXPECT(c, case_status(c, 1)->applied == to);
 }
 
-/* On, before and behind the ends of extents. */
-static inline void case_log_base(struct raft_case_env *env)
+/* Compaction drops exactly the requested entries, even at the boundary between two extents. */
+static inline void case_compact_at_extent_boundaries(struct raft_case_env *env)
 {
 	static const u64 at[] = { 1, 2, 255, 256, 257, 511, 512, 513, 1024 };
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -101,8 +100,8 @@ static inline void case_log_base(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_extent_reclaim(r));
 }
 
-/* The table goes round: what was dropped makes room. */
-static inline void case_log_goes_round(struct raft_case_env *env)
+/* With regular compaction, a log keeps growing in a table of only two extents. */
+static inline void case_extent_table_wraps(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, 2);
 	struct raft_snapshot s;
@@ -121,8 +120,8 @@ static inline void case_log_goes_round(struct raft_case_env *env)
 	}
 }
 
-/* All of the log dropped, and it goes on. */
-static inline void case_log_all_dropped(struct raft_case_env *env)
+/* A fully compacted log keeps its last index and term, and accepts new entries. */
+static inline void case_compact_whole_log(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_snapshot s;
@@ -137,7 +136,7 @@ static inline void case_log_all_dropped(struct raft_case_env *env)
 	case_grow(c, 258);
 }
 
-/* Every bit counts, and so does which snapshot it is said to be. */
+/* A snapshot image is rejected if it is truncated or corrupt, or has the wrong index or term. */
 static inline void case_image_is_checked(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -177,7 +176,7 @@ static inline void case_boot(struct case_cluster *c, struct case_node *n,
 	CASE_EXPECT(c, !raft_snapshot_load(n->r, s, meta, s->total));
 }
 
-/* A log that has the last entry of the snapshot goes on, another is replaced. */
+/* At startup, a node keeps its log only if the log matches the snapshot's last entry. */
 static inline void case_boot_from_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -207,7 +206,7 @@ static inline void case_boot_from_snapshot(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->first == 4);
 	CASE_EXPECT(c, case_status(c, 1)->last == 4);
 
-	/* Too short, and another term at its end. */
+	/* The log is discarded if entry 3 has a different term than in the snapshot. */
 	case_boot(c, &c->nodes[0], &s, meta);
 	CASE_EXPECT(c, !raft_log_load(c->nodes[0].r, &e));
 	e.term = 2;
@@ -223,8 +222,8 @@ static inline void case_boot_from_snapshot(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_log_begin(c->nodes[0].r, 4, 1) == -EINVAL);
 }
 
-/* A long way is gone in parts. */
-static inline void case_image_in_parts(struct raft_case_env *env)
+/* Encoding a snapshot image over many entries takes several calls, to bound the work of each. */
+static inline void case_image_in_steps(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft *r = c->nodes[0].r;
@@ -241,7 +240,7 @@ static inline void case_image_in_parts(struct raft_case_env *env)
 		       -ESTALE);
 }
 
-/* What is applied but not durable is not replayed from the disk. */
+/* A snapshot that must replay entries from disk fails with -EBUSY until they are durable. */
 static inline void case_replay_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -260,7 +259,7 @@ static inline void case_replay_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_snapshot_encode(n->r, 2, meta, &len, &term) == -ESTALE);
 }
 
-/* A witness has nothing but the image, and who has more keeps it. */
+/* A witness can take only bare snapshots (without state machine data), and a full voter cannot. */
 static inline void case_bare_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -306,8 +305,9 @@ static inline void case_bare_snapshot(struct raft_case_env *env)
 }
 
 /*
- * Who lacks commands and is no witness yet has the entry that makes it one still to
- * come, and needs room for that.
+ * A future witness may take a bare snapshot once it has applied an entry without its command.
+ *
+ * It may need the log space for the configuration entry that makes it a witness.
  */
 static inline void case_bare_before_witness(struct raft_case_env *env)
 {
@@ -332,8 +332,9 @@ static inline void case_bare_before_witness(struct raft_case_env *env)
 	CASE_EXPECT(c, s.index == 1 && !s.id);
 }
 
-static inline void case_part(struct case_cluster *c, u64 seq, u64 offset,
-			     u32 len, const struct raft_snapshot *s)
+/* Deliver @len bytes of snapshot @s, starting at @offset, from node 2 to node 1. */
+static inline void case_chunk(struct case_cluster *c, u64 seq, u64 offset,
+			      u32 len, const struct raft_snapshot *s)
 {
 	struct case_msg m = {
 		.m = {
@@ -352,10 +353,11 @@ static inline void case_part(struct case_cluster *c, u64 seq, u64 offset,
 }
 
 /*
- * Who lacks what its leader sends takes no snapshot of less, but does not wait for that of
- * a leader that is gone: the next one may send entries, and the log be full.
+ * An incoming snapshot blocks local snapshots, but only while its sender is the leader.
+ *
+ * The next leader may send entries instead, and a full log then needs a local snapshot.
  */
-static inline void case_taken_meanwhile(struct raft_case_env *env)
+static inline void case_transfer_blocks_local_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_snapshot s = { .index = 9, .term = 4, .id = 7, .total = 1000 };
@@ -368,7 +370,7 @@ static inline void case_taken_meanwhile(struct raft_case_env *env)
 	u64 term;
 	u32 len;
 
-	case_part(c, 1, 0, 600, &s);
+	case_chunk(c, 1, 0, 600, &s);
 	CASE_EXPECT(c, c->nodes[0].up.flags & RAFT_UP_CHUNK);
 	case_persist(c, &c->nodes[0]);
 	CASE_EXPECT(c, raft_snapshot_encode(r, 1, meta, &len, &term) == -EBUSY);
@@ -376,7 +378,7 @@ static inline void case_taken_meanwhile(struct raft_case_env *env)
 	case_persist(c, &c->nodes[0]);
 	CASE_EXPECT(c, case_status(c, 1)->leader == 3);
 	CASE_EXPECT(c, !raft_snapshot_encode(r, 1, meta, &len, &term));
-	/* It has the same one, and goes on with it. */
+	/* The new leader resumes the same transfer, which blocks local snapshots again. */
 	m.m.type = RAFT_MSG_SNAPSHOT;
 	m.m.seq = 2;
 	m.m.snapshot_index = s.index;
@@ -389,8 +391,11 @@ static inline void case_taken_meanwhile(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_snapshot_encode(r, 1, meta, &len, &term) == -EBUSY);
 }
 
-/* Pitfalls 48 to 50: parts in order, one snapshot at a time, adopted when current. */
-static inline void case_parts_in_order(struct raft_case_env *env)
+/*
+ * A follower accepts the chunks of one snapshot in order, and uses the snapshot only once it is
+ * installed (pitfalls 48 to 50).
+ */
+static inline void case_chunks_in_order(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env), *d = case_cluster_new(env);
 	struct raft_event stored = { .type = RAFT_EV_STORED };
@@ -406,16 +411,16 @@ static inline void case_parts_in_order(struct raft_case_env *env)
 	meta = case_image(c, 1, 4, &s);
 	other = s;
 	other.index = 3;
-	case_part(d, 1, 100, 100, &s);
+	case_chunk(d, 1, 100, 100, &s);
 	CASE_EXPECT(d, !(up->flags & RAFT_UP_CHUNK));
-	case_part(d, 2, 0, 100, &s);
+	case_chunk(d, 2, 0, 100, &s);
 	CASE_EXPECT(d, up->flags & RAFT_UP_CHUNK && !up->chunk.offset);
-	case_part(d, 3, 0, 100, &s);
+	case_chunk(d, 3, 0, 100, &s);
 	CASE_EXPECT(d, !(up->flags & RAFT_UP_CHUNK));
-	case_part(d, 4, 0, 100, &other);
+	case_chunk(d, 4, 0, 100, &other);
 	CASE_EXPECT(d, !(up->flags & RAFT_UP_CHUNK));
 	CASE_EXPECT(d, !(up->flags & RAFT_UP_INSTALL));
-	case_part(d, 5, 100, (u32)s.total - 100, &s);
+	case_chunk(d, 5, 100, (u32)s.total - 100, &s);
 	CASE_EXPECT(d, up->flags & RAFT_UP_CHUNK && up->chunk.offset == 100);
 	CASE_EXPECT(d, up->flags & RAFT_UP_INSTALL);
 	stored.stored.of = s;
@@ -431,15 +436,12 @@ static inline void case_parts_in_order(struct raft_case_env *env)
 	CASE_EXPECT(d, up->persist.what & RAFT_PERSIST_BASE);
 	CASE_EXPECT(d, case_status(d, 1)->applied == 4);
 	CASE_EXPECT(d, case_status(d, 1)->first == 5);
-	case_part(d, 6, 0, 100, &s);
+	case_chunk(d, 6, 0, 100, &s);
 	CASE_EXPECT(d, !(up->flags & RAFT_UP_CHUNK));
 }
 
-/*
- * The last part is lost at this node, and all that is said is what was stored before it:
- * the shell still has to answer whether it can be installed, and if not all comes anew.
- */
-static inline void case_last_part_lost(struct raft_case_env *env)
+/* If storing the last chunk fails, the core accepts the snapshot again from offset 0. */
+static inline void case_last_chunk_lost(struct raft_case_env *env)
 {
 	struct raft_snapshot s = { .index = 4, .term = 1, .id = 7, .total = 400 };
 	struct raft_event stored = { .type = RAFT_EV_STORED };
@@ -448,7 +450,7 @@ static inline void case_last_part_lost(struct raft_case_env *env)
 	u64 at;
 
 	for (at = 0; at < s.total; at += 100)
-		case_part(d, 1 + at, at, 100, &s);
+		case_chunk(d, 1 + at, at, 100, &s);
 	CASE_EXPECT(d, up->flags & RAFT_UP_CHUNK && up->chunk.offset == 300);
 	CASE_EXPECT(d, up->flags & RAFT_UP_INSTALL);
 	stored.stored.of = s;
@@ -458,12 +460,12 @@ static inline void case_last_part_lost(struct raft_case_env *env)
 	stored.type = RAFT_EV_STORED;
 	stored.stored.bytes = 0;
 	case_step(d, &d->nodes[0], &stored);
-	case_part(d, 500, 0, 100, &s);
+	case_chunk(d, 500, 0, 100, &s);
 	CASE_EXPECT(d, up->flags & RAFT_UP_CHUNK && !up->chunk.offset);
 }
 
-/* What came before a boot is told the leader who asks, and he goes on behind it. */
-static inline void case_parts_of_earlier_boot(struct raft_case_env *env)
+/* A restarted follower reports how much of a snapshot it has stored, and continues from there. */
+static inline void case_transfer_resumes_after_restart(struct raft_case_env *env)
 {
 	struct raft_snapshot s = { .index = 4, .term = 1, .id = 7, .total = 1000 };
 	struct case_cluster *d = case_cluster_new(env);
@@ -476,16 +478,19 @@ static inline void case_parts_of_earlier_boot(struct raft_case_env *env)
 	CASE_EXPECT(d, !raft_init(n->r, &cfg, d->now, 1, n->table, CASE_EXTENTS));
 	raft_snapshot_resume(n->r, &s, 600);
 	CASE_EXPECT(d, !raft_start(n->r, &hs));
-	case_part(d, 1, 0, 0, &s);
+	case_chunk(d, 1, 0, 0, &s);
 	case_persist(d, n);
 	CASE_EXPECT(d, n->up.n_msgs == 1 && m->type == RAFT_MSG_SNAPSHOT_RESP);
 	CASE_EXPECT(d, m->ack_seq == 1 && m->bytes_stored == 600);
 	CASE_EXPECT(d, m->bytes_received == 600);
-	case_part(d, 2, 600, 400, &s);
+	case_chunk(d, 2, 600, 400, &s);
 	CASE_EXPECT(d, n->up.flags & RAFT_UP_CHUNK && n->up.chunk.offset == 600);
 }
 
-/* Node 3 says how much of a snapshot it has; returns how many parts it is sent. */
+/*
+ * Report node 3's progress with snapshot @s to the leader.  Return the number of chunks that the
+ * leader then sends, and store the offset of the first in @first.
+ */
 static inline u32 case_snapshot_resp(struct case_cluster *c, u64 ack_seq,
 				     u64 received, u64 stored, u64 *first,
 				     const struct raft_snapshot *s)
@@ -510,11 +515,8 @@ static inline u32 case_snapshot_resp(struct case_cluster *c, u64 ack_seq,
 	return n;
 }
 
-/*
- * A leader sends what the other one lacks, from where that ends, and no more than a
- * window ahead of what is durable there.
- */
-static inline void case_parts_in_flight(struct raft_case_env *env)
+/* A leader sends only missing chunks, and at most one window beyond the follower's stored bytes. */
+static inline void case_chunks_in_flight(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	u64 part = 4096, first = 0, question = 0;
@@ -535,7 +537,7 @@ static inline void case_parts_in_flight(struct raft_case_env *env)
 	case_step(c, &c->nodes[0], &ev);
 	CASE_EXPECT(c, !case_compact(c, 1, 4));
 	case_settle_without_3(c);
-	/* It answers a heartbeat: it lacks entry 2. */
+	/* A heartbeat round shows that node 3 needs entry 2, which has been compacted. */
 	c->now += 10 * CASE_MS;
 	ev.type = RAFT_EV_TICK;
 	case_step(c, &c->nodes[0], &ev);
@@ -547,10 +549,12 @@ static inline void case_parts_in_flight(struct raft_case_env *env)
 			question = up->msgs[up->n_msgs - 1].seq;
 	}
 	CASE_EXPECT(c, question);
-	/* The initial window has 32 KiB, and one chunk is waiting for the disk. */
+	/*
+	 * The initial window is eight chunks.  One is received but not stored, so seven are sent.
+	 */
 	CASE_EXPECT(c, case_snapshot_resp(c, question, 3 * part, 2 * part, &first, &s) == 7);
 	CASE_EXPECT(c, first == 3 * part);
-	/* That nothing new is durable is no reason for more. */
+	/* The window advances when chunks are stored, not when they are received. */
 	CASE_EXPECT(c, !case_snapshot_resp(c, 0, 5 * part, 2 * part, &first, &s));
 	CASE_EXPECT(c, case_snapshot_resp(c, 0, 6 * part, 3 * part, &first, &s) == 1);
 	CASE_EXPECT(c, first == 10 * part);
@@ -568,7 +572,7 @@ static inline void case_install(struct case_cluster *c, u8 *meta,
 	case_step(c, &c->nodes[0], &ev);
 }
 
-/* Delivers and writes until node 1 leads; the rest is lost. */
+/* Run an election until node 1 leads, and then drop the undelivered messages. */
 static inline void case_until_1_leads(struct case_cluster *c)
 {
 	u32 i, rounds = 0;
@@ -590,8 +594,8 @@ static inline void case_until_1_leads(struct case_cluster *c)
 }
 
 /*
- * All parts are there; then the entries come, and the node leads; and then the
- * snapshot is current.  What it says is committed does not wait any more.
+ * If a node becomes leader while it installs a snapshot, the installation commits the entries that
+ * the snapshot covers.
  */
 static inline void case_installed_at_leader(struct raft_case_env *env)
 {
@@ -612,7 +616,7 @@ static inline void case_installed_at_leader(struct raft_case_env *env)
 		case_propose(c, 2, 10);
 	case_settle(c);
 	meta = case_image(c, 1, 4, &s);
-	case_part(d, 1, 0, (u32)s.total, &s);
+	case_chunk(d, 1, 0, (u32)s.total, &s);
 	CASE_EXPECT(d, d->nodes[0].up.flags & RAFT_UP_INSTALL);
 	stored.stored.of = s;
 	stored.stored.bytes = s.total;
@@ -629,8 +633,8 @@ static inline void case_installed_at_leader(struct raft_case_env *env)
 	CASE_EXPECT(d, !case_status(d, 1)->uncommitted_bytes);
 }
 
-/* Who boots with a snapshot knows who left, and who was given up. */
-static inline void case_image_remembers(struct raft_case_env *env)
+/* A node that starts from a snapshot knows which member was removed for failing to catch up. */
+static inline void case_image_keeps_removed_members(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_config *cfg = env->alloc(env, sizeof(*cfg));

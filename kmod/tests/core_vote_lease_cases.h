@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_vote_lease_cases.h - cases for what followers promise their leader: core_cases.h.
+ * core_vote_lease_cases.h - tests the vote lease: the period after contact with a leader in which a
+ * follower refuses to vote.  Part of core_cases.h.
  */
 #ifndef _RAFT_CORE_VOTE_LEASE_CASES_H
 #define _RAFT_CORE_VOTE_LEASE_CASES_H
 
-/* CLOCK_MONOTONIC is corrected and runs ahead, the clock of leases does not. */
-static inline void case_promise_not_corrected(struct raft_case_env *env)
+/* A follower's vote lease does not end early if NTP makes CLOCK_MONOTONIC run ahead. */
+static inline void case_vote_lease_ignores_clock_adjustment(struct raft_case_env *env)
 {
 	struct raft_event ev = { .type = RAFT_EV_TICK };
 	struct case_cluster *c = case_led_by_1(env);
@@ -25,8 +26,8 @@ static inline void case_promise_not_corrected(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 3)->role == RAFT_LEADER);
 }
 
-/* A boot must know of a promise that is longer than those before. */
-static inline void case_promise_waits_for_disk(struct raft_case_env *env)
+/* A follower promises a longer vote lease only once it is durable, so that a restart honors it. */
+static inline void case_vote_lease_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_config cfg = case_config(2);
@@ -40,7 +41,7 @@ static inline void case_promise_waits_for_disk(struct raft_case_env *env)
 	c->nodes[1].disk_stalls = false;
 	case_settle(c);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_HEARTBEAT_RESP] == before + 2);
-	/* A shorter one is there already. */
+	/* A shorter vote lease needs no disk write, because the stored one covers it. */
 	cfg.election_timeout = 100 * CASE_MS;
 	CASE_EXPECT(c, !raft_reconfigure(c->nodes[1].r, &cfg));
 	c->nodes[1].disk_stalls = true;

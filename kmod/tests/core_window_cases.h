@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_window_cases.h - cases of core_cases.h for entries that leave the memory and
- * are read back; included by it.
+ * core_window_cases.h - tests evicting entries from memory, and fetching them back from disk.  Part
+ * of core_cases.h.
  */
 #ifndef _RAFT_CORE_WINDOW_CASES_H
 #define _RAFT_CORE_WINDOW_CASES_H
 
-/* Two extents are enough for any log; its terms and its end are known. */
+/* With eviction, a long log fits into two extents, and the terms of evicted entries stay known. */
 static inline void case_log_evicted(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, 2);
@@ -29,7 +29,7 @@ static inline void case_log_evicted(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->window == last - 6);
 	CASE_EXPECT(c, !raft_evict(r, last));
 	CASE_EXPECT(c, case_status(c, 1)->last_term == 1);
-	/* What was evicted can still be compacted. */
+	/* Evicted entries can still be compacted. */
 	case_grow(c, last + 10);
 	case_snapshot(c, 1, last + 5, &s);
 	CASE_EXPECT(c, !case_compact(c, 1, 700));
@@ -41,8 +41,8 @@ static inline void case_log_evicted(struct raft_case_env *env)
 	case_settle(c);
 }
 
-/* A long way takes more than one call. */
-static inline void case_evict_in_parts(struct raft_case_env *env)
+/* One call evicts at most RAFT_STEP_APPLY entries. */
+static inline void case_evict_in_steps(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft *r = c->nodes[0].r;
@@ -55,8 +55,8 @@ static inline void case_evict_in_parts(struct raft_case_env *env)
 	case_settle(c);
 }
 
-/* The disk is told how far all is committed before that is needed. */
-static inline void case_evict_writes_hint(struct raft_case_env *env)
+/* Evicting entries beyond the stored commit index makes the core store its current commit index. */
+static inline void case_evict_stores_commit_index(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -72,14 +72,14 @@ static inline void case_evict_writes_hint(struct raft_case_env *env)
 	CASE_EXPECT(c, b->what == RAFT_PERSIST_HARD_STATE);
 	CASE_EXPECT(c, b->hs.commit == 20);
 	case_settle(c);
-	/* Once is enough. */
+	/* The stored commit index already covers these entries, so no write follows. */
 	CASE_EXPECT(c, !raft_evict(c->nodes[0].r, 20));
 	ev.type = RAFT_EV_TICK;
 	case_step(c, &c->nodes[0], &ev);
 	CASE_EXPECT(c, !(c->nodes[0].up.flags & RAFT_UP_PERSIST));
 }
 
-/* A snapshot that was begun in time, and one that was not. */
+/* A snapshot begun before an eviction completes, but a new one at an earlier index gets -ESTALE. */
 static inline void case_evict_and_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -102,8 +102,7 @@ static inline void case_evict_and_snapshot(struct raft_case_env *env)
 }
 
 /*
- * The image at an index that left the memory, from the entries alone and from a
- * snapshot on.
+ * Replaying entries, from the start or from a snapshot, builds a valid image at an evicted index.
  */
 static inline void case_evict_and_replay(struct raft_case_env *env)
 {
@@ -152,7 +151,7 @@ static inline void case_evict_and_replay(struct raft_case_env *env)
 	case_snapshot(c, 1, 16, &s);
 }
 
-/* A booting node of which all is on disk but what the snapshot has. */
+/* Give node 1 a new core that is ready to load its log, as at startup. */
 static inline struct raft *case_loading(struct case_cluster *c)
 {
 	struct raft_config cfg = case_config(1);
@@ -181,15 +180,16 @@ static inline void case_load(struct case_cluster *c, u64 term, u64 serial)
 		;
 }
 
-/* What passes through the memory at a boot is applied, once. */
-static inline void case_boot_passes(struct raft_case_env *env)
+/*
+ * While the log is loading, committed entries can be applied and evicted, and duplicates dropped.
+ */
+static inline void case_apply_while_loading(struct raft_case_env *env)
 {
-	struct case_cluster *c = env->alloc(env, sizeof(*c));
+	struct case_cluster *c = case_cluster_alloc(env);
 	struct raft_hard_state hs = { .term = 1, .commit = 9 };
 	struct raft *r;
 	u32 i;
 
-	c->env = env;
 	r = case_loading(c);
 	for (i = 1; i <= 6; i++)
 		case_load(c, 1, i);
@@ -215,16 +215,15 @@ static inline void case_boot_passes(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 9);
 }
 
-/* As many terms as there is room for, and one more. */
+/* Eviction fails with -ENOSPC once the table of evicted terms is full. */
 static inline void case_too_many_terms(struct raft_case_env *env)
 {
-	struct case_cluster *c = env->alloc(env, sizeof(*c));
+	struct case_cluster *c = case_cluster_alloc(env);
 	struct raft_hard_state hs = { .term = 5000, .commit = 5000 };
 	const u64 most = 4096;
 	struct raft *r;
 	u64 i;
 
-	c->env = env;
 	r = case_loading(c);
 	for (i = 1; i <= most + 2; i++) {
 		case_load(c, i, i);
@@ -237,7 +236,7 @@ static inline void case_too_many_terms(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->last_term == most + 2);
 }
 
-/* Node 3 hears nothing, and has one entry; the others have more on disk only. */
+/* Commit entries up to @last without node 3, and evict them from the leader's memory. */
 static inline void case_leave_3_behind(struct case_cluster *c, u64 last)
 {
 	struct case_msg m;
@@ -260,7 +259,7 @@ static inline void case_leave_3_behind(struct case_cluster *c, u64 last)
 	CASE_EXPECT(c, !raft_evict(c->nodes[0].r, last));
 }
 
-/* Heartbeats until the leader wants something of its disk, or not. */
+/* Run one heartbeat round, and return whether the leader asks to fetch entries from disk. */
 static inline bool case_wants_disk(struct case_cluster *c)
 {
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -299,8 +298,8 @@ static inline void case_fetched(struct case_cluster *c, u64 id, u32 n, u64 term)
 	case_step(c, &c->nodes[0], &ev);
 }
 
-/* A peer that lags: what is a good answer of the disk, and what is none. */
-static inline void case_reads_back(struct raft_case_env *env)
+/* A leader fetches evicted entries for a lagging follower, and ignores invalid fetch results. */
+static inline void case_fetch_for_lagging_follower(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct raft_update *up = &c->nodes[0].up;
@@ -311,7 +310,7 @@ static inline void case_reads_back(struct raft_case_env *env)
 	CASE_EXPECT(c, up->fetch.first == 2 && up->fetch.n == 39);
 	CASE_EXPECT(c, up->fetch.bytes == 32768);
 	id = up->fetch.id;
-	/* Not what was asked, more than that, another term, nothing. */
+	/* Try four invalid results: a wrong id, too many entries, a wrong term, and no entries. */
 	case_fetched(c, id + 1, 39, 1);
 	CASE_EXPECT(c, !case_wants_disk(c));
 	case_fetched(c, id, 40, 1);
@@ -322,12 +321,12 @@ static inline void case_reads_back(struct raft_case_env *env)
 	case_fetched(c, id + 2, 0, 1);
 	CASE_EXPECT(c, case_wants_disk(c) && up->fetch.id == id + 3);
 	CASE_EXPECT(c, up->fetch.first == 2);
-	/* Some of it: the rest is asked for when that is there. */
+	/* The leader sends the entries of a partial result, and then fetches the rest. */
 	case_fetched(c, id + 3, 4, 1);
 	CASE_EXPECT(c, case_wants_disk(c));
 	CASE_EXPECT(c, up->fetch.first == 6 && up->fetch.n == 35);
 	CASE_EXPECT(c, case_status(c, 3)->last == 5);
-	/* A copy of the last answer. */
+	/* A duplicate of the last result is ignored. */
 	case_fetched(c, id + 3, 4, 1);
 	CASE_EXPECT(c, !(up->flags & RAFT_UP_FETCH));
 }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * device_kunit.c - the user interface: checks of arguments.
+ * device_kunit.c - tests the validation of ioctl arguments.
  *
- * Tables: a valid RAFT_IOC_START in which one field at a time is set, and what
- * the check must say.  How arguments get in from user space is tried on the
- * running module by tests/module/progs/badinput.c.
+ * Most table rows change one field of a valid argument, and give the expected error message.
+ * tests/module/progs/badinput.c tests the copying of arguments from user space.
  */
 #include <kunit/test.h>
 #include <linux/in.h>
@@ -51,6 +50,7 @@ static void raft_name_desc(const struct raft_name_case *c, char *desc)
 
 KUNIT_ARRAY_PARAM(raft_name, raft_name_cases, raft_name_desc);
 
+/* A group name has 1 to 31 letters, digits, dots, dashes or underscores, and no leading dot. */
 static void raft_device_test_name(struct kunit *test)
 {
 	const struct raft_name_case *c = test->param_value;
@@ -60,13 +60,13 @@ static void raft_device_test_name(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, raft_settings_name_ok(name), c->ok);
 }
 
-/* Set @size bytes at @offset to @value: a field of any width. */
+/* A table row that sets the field of @size bytes at @offset to @value. */
 struct raft_field_case {
 	const char *what;
 	size_t offset;
 	size_t size;
 	u64 value;
-	const char *why;	/* how the reason begins, NULL: it is taken */
+	const char *why;	/* prefix of the expected error message, or NULL if valid */
 };
 
 #define RAFT_FIELD(_struct, _field, _value, _why) {			\
@@ -193,6 +193,7 @@ static struct raft_group_params *raft_valid_params(struct kunit *test)
 	return p;
 }
 
+/* RAFT_IOC_START accepts each field within its range, and otherwise names the invalid field. */
 static void raft_device_test_start(struct kunit *test)
 {
 	const struct raft_field_case *c = test->param_value;
@@ -202,11 +203,12 @@ static void raft_device_test_start(struct kunit *test)
 	raft_expect_why(test, raft_settings_check_start(&p->ioc), c->why);
 }
 
+/* Settings that are 0 in RAFT_IOC_START get their default values. */
 static void raft_device_test_defaults(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
 
-	/* What lies behind the end of the name is nobody's business. */
+	/* Bytes after the name's terminating NUL are accepted and cleared. */
 	p->ioc.name[RAFT_NAME_LEN - 1] = 'x';
 	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
 	KUNIT_EXPECT_EQ(test, p->ioc.name[RAFT_NAME_LEN - 1], 0);
@@ -218,7 +220,7 @@ static void raft_device_test_defaults(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, p->ioc.propose_timeout_ms, 30000);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_uncommitted, 4 << 20);
 	KUNIT_EXPECT_EQ(test, p->ioc.lease_drift_ppm, 10000);
-	/* The shortest timeout still has a heartbeat. */
+	/* The default heartbeat interval does not round down to 0 for the shortest timeout. */
 	p->ioc.election_timeout_ms = 5;
 	p->ioc.heartbeat_ms = 0;
 	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
@@ -259,6 +261,7 @@ static const struct raft_field_case raft_members_cases[] = {
 
 KUNIT_ARRAY_PARAM(raft_members, raft_members_cases, raft_field_desc);
 
+/* The initial members need valid flags, and ids and addresses that are valid and unique. */
 static void raft_device_test_members(struct kunit *test)
 {
 	const struct raft_field_case *c = test->param_value;
@@ -270,6 +273,7 @@ static void raft_device_test_members(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, p->listen.id, p->ioc.node_id);
 }
 
+/* A group that has only learners is rejected. */
 static void raft_device_test_voters(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
@@ -280,7 +284,7 @@ static void raft_device_test_voters(struct kunit *test)
 	raft_expect_why(test, raft_settings_check_members(p), "members: all are");
 }
 
-/* At most half of those who vote, and no learner. */
+/* At most half of the voters may be witnesses, and a learner cannot be a witness. */
 static void raft_device_test_witnesses(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
@@ -295,7 +299,7 @@ static void raft_device_test_witnesses(struct kunit *test)
 	raft_expect_why(test, raft_settings_check_members(p), "flags: unknown");
 }
 
-/* A node outside its configuration says where it listens. */
+/* A node that is not in its own member list can start if it gives an address to listen on. */
 static void raft_device_test_listen(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
@@ -313,7 +317,7 @@ static void raft_device_test_listen(struct kunit *test)
 	p->ioc.listen.flags = RAFT_MEMBER_LEARNER;
 	raft_expect_why(test, raft_settings_check_members(p), "listen.flags");
 
-	/* A blank node: no members at all. */
+	/* The member list may even be empty, for a node that waits to be added. */
 	p->ioc.listen.flags = 0;
 	p->ioc.n_members = 0;
 	raft_expect_why(test, raft_settings_check_members(p), NULL);
@@ -345,6 +349,7 @@ static void raft_ipv6_desc(const struct raft_ipv6_case *c, char *desc)
 
 KUNIT_ARRAY_PARAM(raft_ipv6, raft_ipv6_cases, raft_ipv6_desc);
 
+/* An IPv6 address must be native unicast, and have a scope id exactly if it is link-local. */
 static void raft_device_test_ipv6(struct kunit *test)
 {
 	const struct raft_ipv6_case *c = test->param_value;
@@ -359,7 +364,7 @@ static void raft_device_test_ipv6(struct kunit *test)
 	raft_expect_why(test, raft_address_check(&m), c->why);
 }
 
-/* A RAFT_IOC_SET of nothing but one field and the bits of @mask. */
+/* A table row for RAFT_IOC_SET, whose argument is zero except for @field and @mask. */
 struct raft_set_case {
 	struct raft_field_case field;
 	u32 mask;
@@ -410,6 +415,7 @@ static void raft_set_desc(const struct raft_set_case *c, char *desc)
 
 KUNIT_ARRAY_PARAM(raft_set, raft_set_cases, raft_set_desc);
 
+/* RAFT_IOC_SET rejects invalid masks, values out of range, and fields that the mask omits. */
 static void raft_device_test_set(struct kunit *test)
 {
 	const struct raft_set_case *c = test->param_value;
@@ -421,7 +427,7 @@ static void raft_device_test_set(struct kunit *test)
 	raft_expect_why(test, raft_settings_set(&p->ioc, &set), c->field.why);
 }
 
-/* What has no bit stays; 0 is the default. */
+/* RAFT_IOC_SET changes only the settings in its mask, and a value of 0 restores the default. */
 static void raft_device_test_set_values(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
@@ -446,7 +452,7 @@ static void raft_device_test_set_values(struct kunit *test)
 			RAFT_START_NO_PREVOTE);
 }
 
-/* The heartbeat goes with the election timeout, unless somebody has asked for it. */
+/* The heartbeat interval follows the election timeout, unless it was set explicitly. */
 static void raft_device_test_set_heartbeat(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
@@ -479,7 +485,7 @@ static void raft_device_test_set_heartbeat(struct kunit *test)
 #define RAFT_CHANGE_FIELD(_field, _value, _why) \
 	RAFT_FIELD(struct raft_ioc_change, _field, _value, _why)
 
-/* Of a valid RAFT_MEMBERS_ADD_VOTER. */
+/* Each row changes one field of a valid RAFT_MEMBERS_ADD_VOTER request. */
 static const struct raft_field_case raft_change_cases[] = {
 	RAFT_CHANGE_FIELD(op, RAFT_MEMBERS_ADD_LEARNER, NULL),
 	RAFT_CHANGE_FIELD(op, RAFT_MEMBERS_ADDRESS, NULL),
@@ -501,6 +507,7 @@ static const struct raft_field_case raft_change_cases[] = {
 
 KUNIT_ARRAY_PARAM(raft_change, raft_change_cases, raft_field_desc);
 
+/* A membership change needs a known operation, and a member that suits this operation. */
 static void raft_device_test_change(struct kunit *test)
 {
 	const struct raft_field_case *field = test->param_value;
@@ -517,8 +524,8 @@ static void raft_device_test_change(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, c->n, 1);
 }
 
-/* Those without an address, by themselves. */
-static void raft_device_test_bare(struct kunit *test)
+/* Aborting a membership change needs no member, and removing a member needs only its id. */
+static void raft_device_test_no_address(struct kunit *test)
 {
 	struct raft_ioc_change ioc = { .op = RAFT_MEMBERS_ABORT };
 	struct raft_change *c;
@@ -538,7 +545,7 @@ static void aio_complete(struct kiocb *iocb, long result)
 {
 }
 
-/* Some kernels submit Linux AIO without IOCB_AIO_RW. */
+/* A Linux AIO request is not mistaken for io_uring, even on kernels that omit IOCB_AIO_RW. */
 static void unmarked_aio_is_not_uring(struct kunit *test)
 {
 	struct kiocb iocb = { .ki_complete = aio_complete };
@@ -560,7 +567,7 @@ static struct kunit_case raft_device_cases[] = {
 	KUNIT_CASE(raft_device_test_set_values),
 	KUNIT_CASE(raft_device_test_set_heartbeat),
 	KUNIT_CASE_PARAM(raft_device_test_change, raft_change_gen_params),
-	KUNIT_CASE(raft_device_test_bare),
+	KUNIT_CASE(raft_device_test_no_address),
 	{}
 };
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * disk_cases.h - cases about the on-disk format, for KUnit and for the host.
+ * disk_cases.h - tests the on-disk format and its recovery, in KUnit and on the host.
  *
- * Owns an image of a log in memory and writes to it in the order in which the
- * write-ahead log does.  The includer supplies memory and a judge.  One case at
- * least for each leaf of the decision tree in format/disk.c.
+ * The cases write a log image in memory, in the same order as the WAL does.  Each leaf of the
+ * decision tree in format/disk_recover.c has at least one case.
  */
 #ifndef _RAFT_DISK_CASES_H
 #define _RAFT_DISK_CASES_H
 
 #include "format/disk.h"
+#include "expect.h"
 
 #define IMG_SIZE	0x100000
 #define IMG_ENTRIES	64
@@ -17,25 +17,22 @@
 #define IMG_NODE	3
 
 /**
- * struct disk_env - one run of one case
- * @expect: judges a condition; must not return if it does not hold
- * @ctx: for @expect
- * @p: IMG_SIZE bytes, the image
- * @buf: RAFT_DISK_BUF bytes
+ * struct disk_env - a log image, and a record of the writes to it
+ * @ctx: identifies the running test for CASE_EXPECT()
+ * @p: the image, of IMG_SIZE bytes; the caller allocates it
+ * @buf: a scratch buffer of RAFT_DISK_BUF bytes; the caller allocates it
  *
- * @sb: superblock of the image
- * @st: hard state as last written
- * @at: where each record ends
- * @lens: its length
- * @tail: where the last record written ends
+ * @sb: the image's superblock
+ * @st: the last hard state written
+ * @at: the end of each record, by index
+ * @lens: the length of each command, by index
+ * @tail: the end of the last record written
  * @start: byte position of the last write
- * @s: the last recovery
- * @got: records that it handed over
- * @wrong: among them something else than was written
+ * @s: the result of the last recovery
+ * @got: number of records that the last recovery returned
+ * @wrong: one of these records differed from the record written
  */
 struct disk_env {
-	void (*expect)(struct disk_env *env, bool ok, const char *what,
-		       int line);
 	void *ctx;
 	u8 *p;
 	u8 *buf;
@@ -56,8 +53,6 @@ struct disk_case {
 	void (*run)(struct disk_env *env);
 };
 
-#define EXPECT(env, cond) ((env)->expect(env, cond, #cond, __LINE__))
-
 /* --- the image ---------------------------------------------------------- */
 
 static u8 img_byte(u64 index, u64 term, u32 i)
@@ -69,15 +64,16 @@ static int img_read(void *ctx, u64 pos, void *buf, u32 len)
 {
 	struct disk_env *env = ctx;
 
-	EXPECT(env, pos + len <= IMG_SIZE && len <= RAFT_DISK_BUF);
+	CASE_EXPECT(env, pos + len <= IMG_SIZE && len <= RAFT_DISK_BUF);
 	memcpy(buf, env->p + pos, len);
 	return 0;
 }
 
 /*
- * Whatever is handed over must be what was written last at its index, unless
- * recovery then finds out and fails: where a record is damaged, one that was
- * truncated may come in its place, up to the last one that was noted as durable.
+ * Compare a recovered record with the last one written at its index.
+ *
+ * A mismatch is an error only if recovery succeeds.  Recovery may return a truncated record in
+ * place of a damaged one, and detect that only when it reaches the durable index.
  */
 static int img_entry(void *ctx, const struct raft_disk_record *rec,
 		     const u8 *data)
@@ -86,8 +82,8 @@ static int img_entry(void *ctx, const struct raft_disk_record *rec,
 	u32 i;
 
 	env->got++;
-	EXPECT(env, rec->index == env->s.state.base.index + env->got);
-	EXPECT(env, rec->index < IMG_ENTRIES);
+	CASE_EXPECT(env, rec->index == env->s.state.base.index + env->got);
+	CASE_EXPECT(env, rec->index < IMG_ENTRIES);
 	env->wrong |= rec->term != env->at[rec->index].term ||
 		      rec->len != env->lens[rec->index];
 	for (i = 0; i < rec->len; i++)
@@ -111,7 +107,7 @@ static int img_recover(struct disk_env *env)
 	env->got = 0;
 	env->wrong = false;
 	err = raft_disk_recover(s);
-	EXPECT(env, err || !env->wrong);
+	CASE_EXPECT(env, err || !env->wrong);
 	return err;
 }
 
@@ -126,7 +122,7 @@ static void img_super(struct disk_env *env)
 	raft_disk_super_encode(&env->sb, env->p);
 }
 
-/* A log with @bytes of room for records, never booted. */
+/* Format an empty log with @bytes of space for records. */
 static void img_format(struct disk_env *env, u32 block, u64 bytes)
 {
 	memset(env->p, 0, IMG_SIZE);
@@ -146,13 +142,13 @@ static void img_format(struct disk_env *env, u32 block, u64 bytes)
 
 static void img_boot(struct disk_env *env)
 {
-	EXPECT(env, img_recover(env) == 0);
+	CASE_EXPECT(env, img_recover(env) == 0);
 	raft_disk_boot(&env->s, 1000, &env->st);
 	img_state(env);
 	env->tail = env->s.tail;
 }
 
-/* Is there a place for a write whose first record has @len bytes? */
+/* Return whether the log has room for a record whose command has @len bytes. */
 static bool img_fits(struct disk_env *env, u32 len)
 {
 	struct raft_disk_point at = env->tail;
@@ -162,8 +158,8 @@ static bool img_fits(struct disk_env *env, u32 len)
 }
 
 /*
- * One write of @n records of @len bytes, or as many of them as fit behind the
- * first; returns its bytes, from @env->start on.
+ * Append up to @n records with commands of @len bytes in one write, as many as fit.  Return the
+ * size of the write, which begins at @env->start.
  */
 static u32 img_write(struct disk_env *env, u32 n, u64 term, u32 len)
 {
@@ -171,7 +167,7 @@ static u32 img_write(struct disk_env *env, u32 n, u64 term, u32 len)
 	u64 first = tail->index + 1, top, limit;
 	u32 i, k, bytes = raft_disk_record_bytes(len);
 
-	EXPECT(env, raft_disk_place(&env->sb, &env->st.base, tail, bytes));
+	CASE_EXPECT(env, raft_disk_place(&env->sb, &env->st.base, tail, bytes));
 	env->start = tail->pos;
 	limit = raft_disk_limit(&env->sb, &env->st.base, tail->lap);
 	for (i = 0; i < n && tail->pos + bytes <= limit; i++) {
@@ -191,7 +187,7 @@ static u32 img_write(struct disk_env *env, u32 n, u64 term, u32 len)
 		};
 		u8 *data = env->buf;
 
-		EXPECT(env, rec.index < IMG_ENTRIES);
+		CASE_EXPECT(env, rec.index < IMG_ENTRIES);
 		for (k = 0; k < len; k++)
 			data[k] = img_byte(rec.index, term, k);
 		rec.data_crc = raft_command_crc(data, len);
@@ -206,7 +202,7 @@ static u32 img_write(struct disk_env *env, u32 n, u64 term, u32 len)
 	return (u32)(top - env->start);
 }
 
-/* What a hard state written now says about the records. */
+/* Make the next hard state mark all current records as durable. */
 static void img_durable(struct disk_env *env)
 {
 	env->st.durable = env->tail.index;
@@ -219,7 +215,7 @@ static void img_next_state(struct disk_env *env)
 	img_state(env);
 }
 
-/* Where record @index ends, which may be the one that the log begins behind. */
+/* Return the end of record @index, which may be the base (the last compacted record). */
 static struct raft_disk_point img_at(struct disk_env *env, u64 index)
 {
 	return index == env->st.base.index ? env->st.base : env->at[index];
@@ -234,7 +230,7 @@ static void img_truncate(struct disk_env *env, u64 index)
 	img_next_state(env);
 }
 
-/* Drop what is before @index, and that. */
+/* Compact the log up to and including @index. */
 static void img_cut(struct disk_env *env, u64 index)
 {
 	env->st.base = img_at(env, index);
@@ -242,7 +238,7 @@ static void img_cut(struct disk_env *env, u64 index)
 	img_next_state(env);
 }
 
-/* The log begins anew behind an entry of a snapshot. */
+/* Discard all records and continue after @index, as when a snapshot is installed. */
 static void img_reset(struct disk_env *env, u64 index, u64 term)
 {
 	env->st.epoch++;
@@ -262,7 +258,7 @@ static u64 img_pos(struct disk_env *env, u64 index)
 	return env->at[index].pos - raft_disk_record_bytes(env->lens[index]);
 }
 
-/* A log of three writes: 1, 2 3, 4 5 6; nothing noted as durable. */
+/* Build a log in three writes: records 1, 2-3 and 4-6.  The hard state marks none as durable. */
 static void img_small(struct disk_env *env, u32 block)
 {
 	img_format(env, block, 32768);
@@ -274,83 +270,85 @@ static void img_small(struct disk_env *env, u32 block)
 
 static void expect_clean(struct disk_env *env, u64 last)
 {
-	EXPECT(env, img_recover(env) == 0);
-	EXPECT(env, env->s.tail.index == last);
-	EXPECT(env, env->s.state.base.index + env->got == last);
-	EXPECT(env, !env->s.torn && !env->s.repaired);
+	CASE_EXPECT(env, img_recover(env) == 0);
+	CASE_EXPECT(env, env->s.tail.index == last);
+	CASE_EXPECT(env, env->s.state.base.index + env->got == last);
+	CASE_EXPECT(env, !env->s.torn && !env->s.repaired);
 }
 
 static void expect_torn(struct disk_env *env, u64 last)
 {
-	EXPECT(env, img_recover(env) == 0);
-	EXPECT(env, env->s.tail.index == last);
-	EXPECT(env, env->s.state.base.index + env->got == last);
-	EXPECT(env, env->s.torn && env->s.bad.index == last + 1);
+	CASE_EXPECT(env, img_recover(env) == 0);
+	CASE_EXPECT(env, env->s.tail.index == last);
+	CASE_EXPECT(env, env->s.state.base.index + env->got == last);
+	CASE_EXPECT(env, env->s.torn && env->s.bad.index == last + 1);
 }
 
 static void expect_bad(struct disk_env *env, enum raft_disk_reason reason,
 		       u64 index)
 {
-	EXPECT(env, img_recover(env) == -EILSEQ);
-	EXPECT(env, env->s.bad.reason == reason);
-	EXPECT(env, env->s.bad.index == index);
-	EXPECT(env, !env->s.torn);
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ);
+	CASE_EXPECT(env, env->s.bad.reason == reason);
+	CASE_EXPECT(env, env->s.bad.index == index);
+	CASE_EXPECT(env, !env->s.torn);
 }
 
 /* --- superblock and hard state ------------------------------------------ */
 
+/* Without a superblock, recovery distinguishes a blank file, foreign data and a damaged log. */
 static void case_blank(struct disk_env *env)
 {
 	memset(env->p, 0, IMG_SIZE);
-	EXPECT(env, img_recover(env) == -EMEDIUMTYPE && env->s.blank);
+	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && env->s.blank);
 	env->p[5] = 1;
-	EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
-	/* A file system that begins behind free blocks, and the last byte that counts. */
+	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
+	/* Foreign data is also detected after leading zeros, up to the minimum size of a log. */
 	env->p[5] = 0;
 	env->p[65536] = 1;
-	EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
+	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
 	env->p[65536] = 0;
 	env->p[RAFT_DISK_SIZE_MIN - 1] = 1;
-	EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
+	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
 	/* Formatting was interrupted: hard state, but no superblock yet. */
 	img_format(env, 512, 32768);
 	memset(env->p, 0, RAFT_DISK_SLOT);
-	EXPECT(env, img_recover(env) == -EMEDIUMTYPE && env->s.blank);
+	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && env->s.blank);
 	/* A log in use lost its superblock. */
 	img_small(env, 512);
 	memset(env->p, 0, RAFT_DISK_SLOT);
 	expect_bad(env, RAFT_DISK_SUPER, 0);
 }
 
+/* Recovery needs one valid superblock copy with the right version, features, ids and size. */
 static void case_super(struct disk_env *env)
 {
 	img_small(env, 512);
 	expect_clean(env, 6);
 	env->p[0] ^= 1;
-	EXPECT(env, img_recover(env) == 0 && env->s.repaired == 1);
+	CASE_EXPECT(env, img_recover(env) == 0 && env->s.repaired == 1);
 	env->p[RAFT_DISK_COPY + 40] ^= 1;
 	expect_bad(env, RAFT_DISK_SUPER, 0);
 	env->sb.version = RAFT_DISK_VERSION + 1;
 	img_super(env);
-	EXPECT(env, img_recover(env) == -EPROTO);
-	env->sb.version = 1;	/* had no ring */
+	CASE_EXPECT(env, img_recover(env) == -EPROTO);
+	env->sb.version = 1;	/* the obsolete format without a ring */
 	img_super(env);
-	EXPECT(env, img_recover(env) == -EPROTO && env->s.super.version == 1);
+	CASE_EXPECT(env, img_recover(env) == -EPROTO && env->s.super.version == 1);
 	env->sb.version = RAFT_DISK_VERSION;
 	env->sb.incompat = 1;
 	img_super(env);
-	EXPECT(env, img_recover(env) == -EPROTO);
+	CASE_EXPECT(env, img_recover(env) == -EPROTO);
 	env->sb.incompat = 0;
 	env->sb.compat = 1;
 	img_super(env);
 	expect_clean(env, 6);
 	env->sb.node_id++;
 	img_super(env);
-	EXPECT(env, img_recover(env) == -ESTALE);
+	CASE_EXPECT(env, img_recover(env) == -ESTALE);
 	env->sb.node_id--;
 	env->sb.group_id++;
 	img_super(env);
-	EXPECT(env, img_recover(env) == -ESTALE);
+	CASE_EXPECT(env, img_recover(env) == -ESTALE);
 	env->sb.group_id--;
 	env->sb.data_end = IMG_SIZE + 512;
 	img_super(env);
@@ -360,6 +358,7 @@ static void case_super(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_SUPER, 0);
 }
 
+/* Recovery uses the newest valid hard state, and fails if both copies in a slot are corrupt. */
 static void case_state(struct disk_env *env)
 {
 	u64 pos;
@@ -370,23 +369,24 @@ static void case_state(struct disk_env *env)
 	img_next_state(env);
 	pos = raft_disk_state_pos(env->st.generation);
 	env->p[pos + 30] ^= 4;
-	EXPECT(env, img_recover(env) == 0 && env->s.repaired);
-	EXPECT(env, env->s.state.term == 5 && env->s.state.vote == 2);
+	CASE_EXPECT(env, img_recover(env) == 0 && env->s.repaired);
+	CASE_EXPECT(env, env->s.state.term == 5 && env->s.state.vote == 2);
 	env->p[pos + RAFT_DISK_COPY + 30] ^= 4;
 	expect_bad(env, RAFT_DISK_STATE, 0);
-	/* Torn: the new term in one copy, the one before in the other. */
+	/* Simulate a torn write: one copy has the new term, and the other the old term. */
 	img_state(env);
 	env->st.term = 6;
 	env->st.generation += 2;
 	raft_disk_state_encode(&env->st, env->sb.log_id, env->buf);
 	memcpy(env->p + pos, env->buf, 512);
-	EXPECT(env, img_recover(env) == 0 && env->s.state.term == 6);
-	/* The slot that does not count must be legible, too. */
+	CASE_EXPECT(env, img_recover(env) == 0 && env->s.state.term == 6);
+	/* Losing the older slot is damage too, because recovery cannot know that it was older. */
 	pos = raft_disk_state_pos(env->st.generation + 1);
 	memset(env->p + pos, 0, RAFT_DISK_SLOT);
 	expect_bad(env, RAFT_DISK_STATE, 0);
 }
 
+/* Startup reconciles the term and commit index with the records, and begins a new epoch. */
 static void case_boot(struct disk_env *env)
 {
 	u64 epoch;
@@ -399,26 +399,27 @@ static void case_boot(struct disk_env *env)
 	env->st.promise = 300000000;
 	img_next_state(env);
 	img_boot(env);
-	/* The records were sooner durable than their term. */
-	EXPECT(env, env->st.term == 2 && env->st.vote == 0);
-	EXPECT(env, env->st.commit == 6 && env->st.incarnation == 1001);
-	EXPECT(env, env->st.epoch == epoch + 1 && env->st.stale_from == 7);
-	EXPECT(env, env->st.durable == 6);
-	/* What was promised before holds in this boot. */
-	EXPECT(env, env->st.promise == 300000000);
+	/* The last record's term is above the stored term, so it wins and the vote is cleared. */
+	CASE_EXPECT(env, env->st.term == 2 && env->st.vote == 0);
+	CASE_EXPECT(env, env->st.commit == 6 && env->st.incarnation == 1001);
+	CASE_EXPECT(env, env->st.epoch == epoch + 1 && env->st.stale_from == 7);
+	CASE_EXPECT(env, env->st.durable == 6);
+	/* The length of the vote lease survives the restart. */
+	CASE_EXPECT(env, env->st.promise == 300000000);
 	expect_clean(env, 6);
-	/* An older version stored a date in 2165. */
+	/* An incarnation far in the future (the year 2165) is reset to the current time. */
 	env->st.incarnation = 6150000000000000000ULL;
 	env->st.history = 77;
 	env->st.conflict = 5;
 	img_next_state(env);
 	img_boot(env);
-	EXPECT(env, env->st.incarnation == 1000 && env->st.history == 77 && env->st.conflict == 5);
+	CASE_EXPECT(env, env->st.incarnation == 1000 && env->st.history == 77 && env->st.conflict == 5);
 	expect_clean(env, 6);
 }
 
 /* --- the decision tree -------------------------------------------------- */
 
+/* Recovery finds all records of an undamaged log, and reports a clean end. */
 static void case_clean(struct disk_env *env)
 {
 	img_format(env, 512, 32768);
@@ -430,11 +431,12 @@ static void case_clean(struct disk_env *env)
 	img_boot(env);
 	img_write(env, 4, 2, 1);
 	expect_clean(env, 6);
-	/* Garbage that was never part of a log is no trace of a write. */
+	/* Garbage after the last record is not mistaken for a torn write. */
 	memset(env->p + raft_disk_round_up(env->tail.pos, 512), 0xee, 512);
 	expect_clean(env, 6);
 }
 
+/* A log that fills its whole data area recovers cleanly. */
 static void case_full(struct disk_env *env)
 {
 	img_format(env, 512, 4096);
@@ -444,7 +446,7 @@ static void case_full(struct disk_env *env)
 	expect_clean(env, 8);
 }
 
-/* Every prefix of the last write: whole records are kept, the rest is torn. */
+/* If only a prefix of the last write is on disk, recovery keeps exactly its complete records. */
 static void case_torn_prefix(struct disk_env *env)
 {
 	u32 bytes, cut, block = 512;
@@ -455,7 +457,7 @@ static void case_torn_prefix(struct disk_env *env)
 		img_small(env, block);
 		bytes = img_write(env, 5, 2, 700);
 		start = env->start;
-		copy = env->p + IMG_SIZE / 2;	/* far behind data_end */
+		copy = env->p + IMG_SIZE / 2;	/* scratch space beyond data_end */
 		memcpy(copy, env->p + start, bytes);
 		for (cut = 0; cut < bytes; cut += 512) {
 			memset(env->p + start, 0, bytes);
@@ -463,13 +465,13 @@ static void case_torn_prefix(struct disk_env *env)
 			for (last = 6; last < 11; last++)
 				if (env->at[last + 1].pos > start + cut)
 					break;
-			EXPECT(env, img_recover(env) == 0);
-			EXPECT(env, env->s.tail.index == last);
+			CASE_EXPECT(env, img_recover(env) == 0);
+			CASE_EXPECT(env, env->s.tail.index == last);
 		}
 	}
 }
 
-/* Any subset of the last write's sectors: never damage, never an invention. */
+/* Recovery succeeds and keeps all earlier records, whichever sectors of the last write are lost. */
 static void case_torn_sectors(struct disk_env *env)
 {
 	u32 bytes, i, sectors;
@@ -480,7 +482,7 @@ static void case_torn_sectors(struct disk_env *env)
 	bytes = img_write(env, 5, 2, 700);
 	start = env->start;
 	sectors = bytes / 512;
-	EXPECT(env, sectors < 12);
+	CASE_EXPECT(env, sectors < 12);
 	copy = env->p + IMG_SIZE / 2;
 	memcpy(copy, env->p + start, bytes);
 	for (mask = 0; mask < (1ULL << sectors); mask++) {
@@ -490,44 +492,46 @@ static void case_torn_sectors(struct disk_env *env)
 				       512);
 			else
 				memset(env->p + start + i * 512, 0, 512);
-		EXPECT(env, img_recover(env) == 0);
-		EXPECT(env, env->s.tail.index >= 6);
-		EXPECT(env, (env->s.tail.index == 11) ==
-			    (mask + 1 == 1ULL << sectors));
+		CASE_EXPECT(env, img_recover(env) == 0);
+		CASE_EXPECT(env, env->s.tail.index >= 6);
+		CASE_EXPECT(env, (env->s.tail.index == 11) ==
+				 (mask + 1 == 1ULL << sectors));
 	}
 }
 
-static void case_torn_behind(struct disk_env *env)
+/* A corrupt record in the last write counts as torn, even if valid records follow it. */
+static void case_torn_middle(struct disk_env *env)
 {
 	img_small(env, 512);
 	env->p[img_pos(env, 5) + 130] ^= 1;
-	expect_torn(env, 4);		/* 6 is of the same write */
+	expect_torn(env, 4);		/* record 6 belongs to the same write */
 	img_small(env, 512);
 	env->p[img_pos(env, 4)] ^= 1;
 	expect_torn(env, 3);
-	/* Boot drops it, writes again, and what was left is stale. */
+	/* After a restart, the leftover records 5 and 6 are stale, and recovery ignores them. */
 	img_boot(env);
 	expect_clean(env, 3);
 	img_write(env, 1, 3, 10);
 	expect_clean(env, 4);
 }
 
+/* A bad record counts as damage if a later write proves that it was durable. */
 static void case_damaged_middle(struct disk_env *env)
 {
 	img_small(env, 512);
 	env->p[img_pos(env, 2) + 130] ^= 1;
-	expect_bad(env, RAFT_DISK_DATA, 2);	/* 4 says: 3 was durable */
+	expect_bad(env, RAFT_DISK_DATA, 2);	/* record 4 proves that 2 was durable */
 	img_small(env, 512);
 	env->p[img_pos(env, 3) + 50] ^= 1;
 	expect_bad(env, RAFT_DISK_HEADER, 3);
 	img_small(env, 512);
 	memset(env->p + img_pos(env, 2), 0, 1024);
 	expect_bad(env, RAFT_DISK_NO_RECORD, 2);
-	/* A lost write. */
+	/* Simulate a lost write, which leaves zeros in place of record 1. */
 	img_small(env, 512);
 	memset(env->p + img_pos(env, 1), 0, 512);
 	expect_bad(env, RAFT_DISK_NO_RECORD, 1);
-	/* A write of another log, a write for another place. */
+	/* Simulate misdirected writes: a record of another log, then one at the wrong position. */
 	img_small(env, 512);
 	env->p[img_pos(env, 1) + 8] ^= 1;
 	expect_bad(env, RAFT_DISK_FOREIGN, 1);
@@ -536,6 +540,7 @@ static void case_damaged_middle(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_PLACE, 1);
 }
 
+/* A bad record in the last write counts as damage if the hard state marks it as durable. */
 static void case_damaged_durable(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -546,7 +551,7 @@ static void case_damaged_durable(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_DATA, 6);
 	memset(env->p + img_pos(env, 4), 0, 4096);
 	expect_bad(env, RAFT_DISK_NO_RECORD, 4);
-	/* A good record, but not the one that was durable. */
+	/* Record 6 is valid, but its checksum differs from the one in the hard state. */
 	img_small(env, 512);
 	img_durable(env);
 	env->st.durable_crc ^= 1;
@@ -554,6 +559,7 @@ static void case_damaged_durable(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_CHAIN, 6);
 }
 
+/* An intact record counts as damage if it breaks the checksum chain or lowers the term. */
 static void case_damaged_chain(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -561,17 +567,18 @@ static void case_damaged_chain(struct disk_env *env)
 	img_write(env, 1, 2, 10);
 	expect_bad(env, RAFT_DISK_CHAIN, 7);
 	img_small(env, 512);
-	img_write(env, 1, 1, 10);	/* a term that falls */
+	img_write(env, 1, 1, 10);	/* term 1 follows term 2 */
 	expect_bad(env, RAFT_DISK_FIELD, 7);
 }
 
+/* A record with a newer epoch than the hard state's shows that a hard state write was lost. */
 static void case_state_lost(struct disk_env *env)
 {
 	img_small(env, 512);
 	env->st.epoch++;
-	img_write(env, 1, 2, 10);	/* its hard state never came */
+	img_write(env, 1, 2, 10);	/* no hard state has this epoch */
 	expect_bad(env, RAFT_DISK_STATE_LOST, 7);
-	/* The same, seen only behind the end. */
+	/* Recovery also finds such a record after a gap at the end of the log. */
 	img_small(env, 512);
 	env->st.epoch++;
 	env->tail.pos = raft_disk_round_up(env->tail.pos, 512) + 512;
@@ -579,19 +586,20 @@ static void case_state_lost(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_STATE_LOST, 7);
 }
 
+/* Recovery ignores truncated records that are still on disk. */
 static void case_stale(struct disk_env *env)
 {
 	u32 block;
 
 	for (block = 512; block <= 4096; block += 3584) {
-		/* Truncated, nothing written over it yet. */
+		/* Truncate without overwriting the old records. */
 		img_small(env, block);
 		img_truncate(env, 5);
 		expect_clean(env, 4);
-		/* Less than there was: old ones remain behind. */
+		/* Write fewer records than were truncated. */
 		img_write(env, 1, 3, 10);
 		expect_clean(env, 5);
-		/* A boot, more, and another truncation further on. */
+		/* Restart, append, and truncate again at a higher index. */
 		img_boot(env);
 		img_write(env, 4, 3, 10);
 		img_truncate(env, 7);
@@ -599,7 +607,7 @@ static void case_stale(struct disk_env *env)
 		expect_clean(env, 8);
 		img_boot(env);
 		expect_clean(env, 8);
-		/* And all of it. */
+		/* Truncate the whole log. */
 		img_truncate(env, 1);
 		expect_clean(env, 0);
 		img_write(env, 3, 5, 20);
@@ -607,16 +615,16 @@ static void case_stale(struct disk_env *env)
 	}
 }
 
-/* In a block of 4096 a truncated record lies right behind one that stays. */
+/* Truncated records that share a block with live ones are not mistaken for their replacements. */
 static void case_stale_in_block(struct disk_env *env)
 {
 	img_format(env, 4096, 65536);
 	img_boot(env);
 	img_write(env, 4, 1, 20);
 	img_truncate(env, 3);
-	img_write(env, 2, 1, 20);	/* same term, the same bytes */
+	img_write(env, 2, 1, 20);	/* same terms and commands as before */
 	expect_clean(env, 4);
-	img_boot(env);			/* 3 and 4 are below stale_from now */
+	img_boot(env);			/* raises stale_from above records 3 and 4 */
 	expect_clean(env, 4);
 	env->p[img_pos(env, 4) + 128] ^= 1;
 	expect_bad(env, RAFT_DISK_DATA, 4);
@@ -634,29 +642,29 @@ static const struct disk_case disk_cases[] = {
 	{ "leaf: clean and full", case_full },
 	{ "leaf: torn, every prefix", case_torn_prefix },
 	{ "leaf: torn, every subset of sectors", case_torn_sectors },
-	{ "leaf: torn, found behind", case_torn_behind },
-	{ "leaf: damaged, written behind later", case_damaged_middle },
-	{ "leaf: damaged, noted as durable", case_damaged_durable },
-	{ "leaf: damaged, cannot follow", case_damaged_chain },
+	{ "leaf: torn, bad record within the last write", case_torn_middle },
+	{ "leaf: damaged, a later write follows", case_damaged_middle },
+	{ "leaf: damaged, marked as durable", case_damaged_durable },
+	{ "leaf: damaged, broken chain or falling term", case_damaged_chain },
 	{ "leaf: damaged, hard state lost", case_state_lost },
 	{ "truncation and stale records", case_stale },
 	{ "truncation in the middle of a block", case_stale_in_block },
-	{ "ring: round and round, cut each time", ring_round },
+	{ "ring: many laps with compaction", ring_wraps },
 	{ "ring: full to the last block", ring_exact },
-	{ "ring: room is what fits", ring_room },
-	{ "ring: truncation, back over the end", ring_truncate },
-	{ "ring: begins anew behind a later entry", ring_reset },
-	{ "ring: torn at the end, every subset of sectors", ring_torn },
+	{ "ring: the reported room is usable", ring_room },
+	{ "ring: truncation across the wrap", ring_truncate },
+	{ "ring: reset by a snapshot", ring_reset },
+	{ "ring: torn write, every subset of sectors", ring_torn },
 	{ "ring: damaged in either lap", ring_damaged },
-	{ "ring: the hard state with the base lost", ring_state_lost },
+	{ "ring: the hard state of a compaction is lost", ring_state_lost },
 	{ "ring: impossible bases", ring_base_bad },
 	{ "damage: in the middle", damage_middle },
 	{ "damage: at the end", damage_end },
-	{ "damage: with what a truncation left", damage_stale },
+	{ "damage: after a truncation", damage_stale },
 	{ "damage: a hard state", damage_state },
-	{ "damage: with a reach that was there", damage_reach },
+	{ "damage: a second time", damage_reach },
 	{ "damage: blocks that cannot be read", damage_unread },
-	{ "damage: of a ring", damage_ring },
+	{ "damage: in a wrapped log", damage_ring },
 };
 
 #endif /* _RAFT_DISK_CASES_H */

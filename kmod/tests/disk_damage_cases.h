@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * disk_damage_cases.h - cases about logs that are damaged and what a boot goes on
- * with; part of disk_cases.h.
+ * disk_damage_cases.h - tests how a node starts from a damaged log.  Part of disk_cases.h.
+ *
+ * The node keeps the valid prefix and stores its reach: the last index before the damage occurred,
+ * or RAFT_REACH_LOST if that index is unknown.
  */
 
-/* Damaged behind @last, and known to have gone to (@reach, @term). */
+/* Expect repairable damage after record @last, in a log that used to end at @reach in @term. */
 static void expect_mends(struct disk_env *env, u64 last, u64 reach, u64 term)
 {
-	EXPECT(env, img_recover(env) == -EILSEQ);
-	EXPECT(env, env->s.mends);
-	EXPECT(env, env->s.tail.index == last);
-	EXPECT(env, env->s.reach == reach && env->s.reach_term == term);
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ);
+	CASE_EXPECT(env, env->s.mends);
+	CASE_EXPECT(env, env->s.tail.index == last);
+	CASE_EXPECT(env, env->s.reach == reach && env->s.reach_term == term);
 }
 
-/* And a boot makes it a log that is whole, and remembers. */
+/* Like expect_mends(), and check that a restart repairs the log and stores @reach. */
 static void expect_boots(struct disk_env *env, u64 last, u64 reach, u64 term)
 {
 	struct raft_disk_state was;
@@ -21,26 +23,27 @@ static void expect_boots(struct disk_env *env, u64 last, u64 reach, u64 term)
 	expect_mends(env, last, reach, term);
 	was = env->s.state;
 	raft_disk_boot(&env->s, 1000, &env->st);
-	EXPECT(env, env->st.generation == was.generation + 1);
-	EXPECT(env, env->st.incarnation > was.incarnation);
-	EXPECT(env, env->st.epoch > env->s.seen_epoch);
-	EXPECT(env, env->st.commit == (last < was.durable ? was.base.index :
-				       min(was.commit, last)));
-	EXPECT(env, env->st.term >= term && env->st.term >= was.term);
+	CASE_EXPECT(env, env->st.generation == was.generation + 1);
+	CASE_EXPECT(env, env->st.incarnation > was.incarnation);
+	CASE_EXPECT(env, env->st.epoch > env->s.seen_epoch);
+	CASE_EXPECT(env, env->st.commit == (last < was.durable ? was.base.index :
+					    min(was.commit, last)));
+	CASE_EXPECT(env, env->st.term >= term && env->st.term >= was.term);
 	img_state(env);
 	env->tail = env->s.tail;
 	expect_clean(env, last);
-	EXPECT(env, env->s.state.reach == reach);
-	EXPECT(env, env->s.state.reach_term == term);
-	/* What comes in their place, and what was there, do not mix. */
+	CASE_EXPECT(env, env->s.state.reach == reach);
+	CASE_EXPECT(env, env->s.state.reach_term == term);
+	/* New records must not be confused with the leftovers after the damage. */
 	img_write(env, 1, 9, 10);
 	expect_clean(env, last + 1);
 	img_write(env, 2, 9, 500);
 	img_boot(env);
 	expect_clean(env, last + 3);
-	EXPECT(env, env->s.state.reach == reach);
+	CASE_EXPECT(env, env->s.state.reach == reach);
 }
 
+/* After damage in the middle, recovery keeps the valid prefix and finds the log's former end. */
 static void damage_middle(struct disk_env *env)
 {
 	u64 i, block;
@@ -57,12 +60,12 @@ static void damage_middle(struct disk_env *env)
 			expect_boots(env, i - 1, 6, 2);
 		}
 	}
-	/* Two of them: before the first, and as far as ever. */
+	/* With two corrupt records, the valid prefix ends before the first. */
 	img_small(env, 512);
 	env->p[img_pos(env, 2) + 130] ^= 1;
 	env->p[img_pos(env, 4) + 130] ^= 1;
 	expect_boots(env, 1, 6, 2);
-	/* The last ones say less than the hard state: nobody knows. */
+	/* The header of the last durable record is corrupt too, so the former end is unknown. */
 	img_small(env, 512);
 	img_durable(env);
 	img_next_state(env);
@@ -71,21 +74,22 @@ static void damage_middle(struct disk_env *env)
 	expect_boots(env, 1, RAFT_REACH_LOST, 0);
 }
 
+/* After damage at the end, the log's former end is known only if the last header is intact. */
 static void damage_end(struct disk_env *env)
 {
-	/* All from here on is gone, and was noted as durable. */
+	/* Erase records 4 to 6, which the hard state marks as durable. */
 	img_small(env, 512);
 	img_durable(env);
 	img_next_state(env);
 	memset(env->p + img_pos(env, 4), 0, 4096);
 	expect_boots(env, 3, RAFT_REACH_LOST, 0);
-	/* The last one has its header. */
+	/* Corrupt the last record's command, but not its header. */
 	img_small(env, 512);
 	img_durable(env);
 	img_next_state(env);
 	env->p[img_pos(env, 6) + 200] ^= 1;
 	expect_boots(env, 5, 6, 2);
-	/* Another record than was durable. */
+	/* The last record's checksum differs from the one in the hard state. */
 	img_small(env, 512);
 	img_durable(env);
 	env->st.durable_crc ^= 1;
@@ -93,7 +97,7 @@ static void damage_end(struct disk_env *env)
 	expect_boots(env, 5, RAFT_REACH_LOST, 0);
 }
 
-/* What a truncation left may come in the place of what is damaged. */
+/* Damage resets the commit index, because a truncated record may replace the damaged one. */
 static void damage_stale(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -105,7 +109,7 @@ static void damage_stale(struct disk_env *env)
 	expect_clean(env, 6);
 	env->p[img_pos(env, 4) + 130] ^= 1;
 	expect_boots(env, 3, 6, 3);
-	/* In another block, so that the old one is still there. */
+	/* The new records go into the next block, so the truncated ones stay on disk. */
 	img_format(env, 4096, 65536);
 	img_boot(env);
 	img_write(env, 4, 1, 20);
@@ -116,11 +120,11 @@ static void damage_stale(struct disk_env *env)
 	img_next_state(env);
 	expect_clean(env, 4);
 	env->p[img_pos(env, 3) + 128] ^= 1;
-	EXPECT(env, img_recover(env) == -EILSEQ && env->s.mends);
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ && env->s.mends);
 	if (env->s.reach != RAFT_REACH_LOST)
-		EXPECT(env, env->s.reach == 4 && env->s.reach_term == 3);
+		CASE_EXPECT(env, env->s.reach == 4 && env->s.reach_term == 3);
 	raft_disk_boot(&env->s, 1000, &env->st);
-	EXPECT(env, env->st.commit == 0);
+	CASE_EXPECT(env, env->st.commit == 0);
 }
 
 static void state_truncated_lost(struct disk_env *env, u64 index)
@@ -133,6 +137,7 @@ static void state_truncated_lost(struct disk_env *env, u64 index)
 	expect_boots(env, index - 1, RAFT_REACH_LOST, 0);
 }
 
+/* A node can start after losing one hard state slot, but the log's former end is then unknown. */
 static void damage_state(struct disk_env *env)
 {
 	u32 slot;
@@ -146,18 +151,20 @@ static void damage_state(struct disk_env *env)
 		       0xff, RAFT_DISK_SLOT);
 		expect_boots(env, 6, RAFT_REACH_LOST, 0);
 	}
-	/* With a truncation in it, and what was written after that. */
+	/*
+	 * Lose the hard state that recorded a truncation.  The record written after it is dropped.
+	 */
 	state_truncated_lost(env, 5);
-	/* The same, and what was truncated is still there. */
+	/* Repeat with a truncation whose old record is not overwritten. */
 	state_truncated_lost(env, 3);
-	/* Both: nothing can be done. */
+	/* If both slots are lost, the log cannot be repaired. */
 	img_small(env, 512);
 	memset(env->p + RAFT_DISK_STATE_POS, 0xff, 2 * RAFT_DISK_SLOT);
 	expect_bad(env, RAFT_DISK_STATE, 0);
-	EXPECT(env, !env->s.mends);
+	CASE_EXPECT(env, !env->s.mends);
 }
 
-/* A reach that was there stays, if it is the larger one. */
+/* New damage never lowers the reach (the log's former end) that earlier damage has stored. */
 static void damage_reach(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -167,14 +174,14 @@ static void damage_reach(struct disk_env *env)
 	env->p[img_pos(env, 2) + 130] ^= 1;
 	expect_mends(env, 1, 6, 2);
 	raft_disk_boot(&env->s, 1000, &env->st);
-	EXPECT(env, env->st.reach == 3 && env->st.reach_term == 4);
+	CASE_EXPECT(env, env->st.reach == 3 && env->st.reach_term == 4);
 	img_small(env, 512);
 	env->st.reach = RAFT_REACH_LOST;
 	img_next_state(env);
 	env->p[img_pos(env, 2) + 130] ^= 1;
 	expect_mends(env, 1, 6, 2);
 	raft_disk_boot(&env->s, 1000, &env->st);
-	EXPECT(env, env->st.reach == RAFT_REACH_LOST);
+	CASE_EXPECT(env, env->st.reach == RAFT_REACH_LOST);
 }
 
 static int img_unread(void *ctx, u64 pos, void *buf, u32 len)
@@ -197,6 +204,7 @@ static int unread_at(struct disk_env *env, u64 pos)
 	return raft_disk_recover(s);
 }
 
+/* An unreadable record or hard state counts as damage, and an unreadable superblock is fatal. */
 static void damage_unread(struct disk_env *env)
 {
 	img_format(env, 4096, 65536);
@@ -204,21 +212,21 @@ static void damage_unread(struct disk_env *env)
 	img_write(env, 1, 1, 3000);
 	img_write(env, 1, 1, 3000);
 	img_write(env, 1, 2, 3000);
-	EXPECT(env, unread_at(env, img_pos(env, 2)) == -EILSEQ);
-	EXPECT(env, env->s.mends && env->s.bad.reason == RAFT_DISK_UNREAD);
-	EXPECT(env, env->s.tail.index == 1);
-	EXPECT(env, env->s.reach == 3 && env->s.reach_term == 2);
-	/* Zeros at the end of a log are its end; this may be anything. */
-	EXPECT(env, unread_at(env, img_pos(env, 3)) == -EILSEQ);
-	EXPECT(env, env->s.mends && env->s.reach == RAFT_REACH_LOST);
-	/* Far behind nobody looks but for records. */
-	EXPECT(env, unread_at(env, env->sb.data_end - 512) == 0);
-	EXPECT(env, unread_at(env, RAFT_DISK_STATE_POS) == -EILSEQ);
-	EXPECT(env, env->s.mends && env->s.reach == RAFT_REACH_LOST);
-	EXPECT(env, unread_at(env, 0) == -EIO);
+	CASE_EXPECT(env, unread_at(env, img_pos(env, 2)) == -EILSEQ);
+	CASE_EXPECT(env, env->s.mends && env->s.bad.reason == RAFT_DISK_UNREAD);
+	CASE_EXPECT(env, env->s.tail.index == 1);
+	CASE_EXPECT(env, env->s.reach == 3 && env->s.reach_term == 2);
+	/* An unreadable block at the tail may hold any records, so the former end is unknown. */
+	CASE_EXPECT(env, unread_at(env, img_pos(env, 3)) == -EILSEQ);
+	CASE_EXPECT(env, env->s.mends && env->s.reach == RAFT_REACH_LOST);
+	/* An unreadable block in the free space far beyond the tail is harmless. */
+	CASE_EXPECT(env, unread_at(env, env->sb.data_end - 512) == 0);
+	CASE_EXPECT(env, unread_at(env, RAFT_DISK_STATE_POS) == -EILSEQ);
+	CASE_EXPECT(env, env->s.mends && env->s.reach == RAFT_REACH_LOST);
+	CASE_EXPECT(env, unread_at(env, 0) == -EIO);
 }
 
-/* In either lap of a ring that went round. */
+/* Recovery finds a wrapped log's former end, even if the damage is before the wrap. */
 static void damage_ring(struct disk_env *env)
 {
 	u64 i, last, term;
@@ -234,9 +242,9 @@ static void damage_ring(struct disk_env *env)
 		*at ^= 1;
 	}
 	expect_clean(env, last);
-	/* The hard state with the base is lost, and what was cut written over. */
+	/* Lose the newest hard state.  The older one refers to records that were overwritten. */
 	memset(env->p + raft_disk_state_pos(env->st.generation), 0xff,
 	       RAFT_DISK_SLOT);
-	EXPECT(env, img_recover(env) == -EILSEQ);
-	EXPECT(env, !env->s.mends || env->s.reach == RAFT_REACH_LOST);
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ);
+	CASE_EXPECT(env, !env->s.mends || env->s.reach == RAFT_REACH_LOST);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * disk_ring_cases.h - cases about a log that has been cut and has gone round.
+ * disk_ring_cases.h - tests a log that is compacted and wraps around.  Part of disk_cases.h.
  *
- * Owns nothing: writes to the image of disk_cases.h, which includes this.
+ * The log file is a ring buffer.  A lap is one pass through it, and the base is the last record
+ * that compaction has dropped.
  */
 #ifndef _RAFT_DISK_RING_CASES_H
 #define _RAFT_DISK_RING_CASES_H
@@ -11,8 +12,8 @@
 #define RING_BYTES	8192
 
 /*
- * A log that begins behind 12 and lies in two laps: each write is of one record
- * of three blocks, so that one block is left over at the end of each lap.
+ * Build a wrapped log with records 13 to 17 in lap 2, and records 18 and 19 in lap 3.  Two blocks
+ * stay unused at the end of lap 2, because record 18 needs three.
  */
 static void ring_small(struct disk_env *env)
 {
@@ -27,13 +28,14 @@ static void ring_small(struct disk_env *env)
 	}
 	img_cut(env, 12);
 	img_write(env, 3, 2, 100);
-	EXPECT(env, env->st.base.lap == 2 && env->tail.lap == 2);
+	CASE_EXPECT(env, env->st.base.lap == 2 && env->tail.lap == 2);
 	img_write(env, 1, 3, 1300);
 	img_write(env, 1, 3, 600);
-	EXPECT(env, env->tail.lap == 3 && env->tail.index == 19);
+	CASE_EXPECT(env, env->tail.lap == 3 && env->tail.index == 19);
 }
 
-static void ring_round(struct disk_env *env)
+/* The log recovers cleanly after each write and compaction, over more than ten laps. */
+static void ring_wraps(struct disk_env *env)
 {
 	u64 i;
 
@@ -48,17 +50,17 @@ static void ring_round(struct disk_env *env)
 		img_write(env, 1, 1, 1300);
 		expect_clean(env, i);
 	}
-	EXPECT(env, env->tail.lap > 10);
+	CASE_EXPECT(env, env->tail.lap > 10);
 	img_boot(env);
 	expect_clean(env, IMG_ENTRIES - 1);
-	/* Nothing is left: it goes on where it is. */
+	/* A fully compacted log keeps its last index. */
 	img_cut(env, IMG_ENTRIES - 1);
 	expect_clean(env, IMG_ENTRIES - 1);
 	img_boot(env);
-	EXPECT(env, env->tail.index == IMG_ENTRIES - 1 && !env->s.records);
+	CASE_EXPECT(env, env->tail.index == IMG_ENTRIES - 1 && !env->s.records);
 }
 
-/* Records that fill the ring to its last block: the base ends where it does. */
+/* Recovery handles a record or a base that ends exactly at the end of the ring. */
 static void ring_exact(struct disk_env *env)
 {
 	u64 i;
@@ -69,23 +71,23 @@ static void ring_exact(struct disk_env *env)
 		while (!img_fits(env, 384))
 			img_cut(env, env->st.base.index + 1);
 		img_write(env, 1, 1, 384);
-		EXPECT(env, env->at[i].pos == env->start + RING_BLOCK);
+		CASE_EXPECT(env, env->at[i].pos == env->start + RING_BLOCK);
 		expect_clean(env, i);
 		if (i % 4 == 0)
-			EXPECT(env, env->at[i].pos == env->sb.data_end);
+			CASE_EXPECT(env, env->at[i].pos == env->sb.data_end);
 	}
 	img_cut(env, 28);
-	EXPECT(env, env->st.base.pos == env->sb.data_end);
+	CASE_EXPECT(env, env->st.base.pos == env->sb.data_end);
 	expect_clean(env, 29);
 	img_truncate(env, 29);
 	expect_clean(env, 28);
 	for (i = 29; i < 33; i++)
 		img_write(env, 1, 2, 384);
 	expect_clean(env, 32);
-	EXPECT(env, !img_fits(env, 0));
+	CASE_EXPECT(env, !img_fits(env, 0));
 }
 
-/* Room is never more than what then fits, whatever the sizes. */
+/* Records of any sizes fit into the space that raft_disk_room() reports. */
 static void ring_room(struct disk_env *env)
 {
 	u32 seed = 1, len, bytes, round;
@@ -101,7 +103,7 @@ static void ring_room(struct disk_env *env)
 		if (round & 1)
 			env->tail.pos = env->sb.data_start;
 		room = raft_disk_room(&env->sb, &env->st.base, &env->tail);
-		EXPECT(env, round & 1 || room >= 65536);
+		CASE_EXPECT(env, round & 1 || room >= 65536);
 		for (;;) {
 			seed = seed * 1103515245 + 12345;
 			len = seed >> 8 & 3 ? seed >> 16 & 0xfff : seed >> 15;
@@ -110,16 +112,17 @@ static void ring_room(struct disk_env *env)
 							RING_BLOCK);
 			if (bytes > room)
 				break;
-			EXPECT(env, raft_disk_place(&env->sb, &env->st.base,
-						    &env->tail, bytes));
+			CASE_EXPECT(env, raft_disk_place(&env->sb, &env->st.base,
+							 &env->tail, bytes));
 			env->tail.pos += bytes;
 			room -= bytes;
-			EXPECT(env, raft_disk_room(&env->sb, &env->st.base,
-						   &env->tail) >= room);
+			CASE_EXPECT(env, raft_disk_room(&env->sb, &env->st.base,
+							&env->tail) >= room);
 		}
 	}
 }
 
+/* A wrapped log can be truncated at any record, and then appended to. */
 static void ring_truncate(struct disk_env *env)
 {
 	u64 i;
@@ -139,15 +142,15 @@ static void ring_truncate(struct disk_env *env)
 		img_write(env, 2, 5, 900);
 		expect_clean(env, i + 2);
 	}
-	/* Back over the end and round it again, and not: what fits stays here. */
+	/* Truncate back into lap 2.  A small record still fits there, but a large one wraps. */
 	ring_small(env);
 	img_truncate(env, 18);
 	img_write(env, 1, 4, 100);
-	EXPECT(env, env->tail.lap == 2);
+	CASE_EXPECT(env, env->tail.lap == 2);
 	expect_clean(env, 18);
 	img_truncate(env, 18);
 	img_write(env, 1, 5, 2000);
-	EXPECT(env, env->tail.lap == 3 && !img_fits(env, 0));
+	CASE_EXPECT(env, env->tail.lap == 3 && !img_fits(env, 0));
 	expect_clean(env, 18);
 	img_cut(env, 17);
 	img_boot(env);
@@ -155,14 +158,15 @@ static void ring_truncate(struct disk_env *env)
 	expect_clean(env, 19);
 }
 
+/* After a snapshot has replaced the log, recovery ignores all old records. */
 static void ring_reset(struct disk_env *env)
 {
 	ring_small(env);
-	/* What follows has indexes that the old records have, too. */
+	/* The new records reuse the indexes 16 to 19 of old records that are still on disk. */
 	img_reset(env, 15, 7);
 	expect_clean(env, 15);
 	img_boot(env);
-	EXPECT(env, env->st.term >= 7 && env->tail.index == 15);
+	CASE_EXPECT(env, env->st.term >= 7 && env->tail.index == 15);
 	expect_clean(env, 15);
 	img_write(env, 1, 7, 1300);
 	img_write(env, 3, 7, 40);
@@ -176,7 +180,7 @@ static void ring_reset(struct disk_env *env)
 	expect_torn(env, 44);
 }
 
-/* The write that begins the next lap, every prefix and every subset. */
+/* A torn write over the previous lap loses no earlier record, whichever sectors are missing. */
 static void ring_torn(struct disk_env *env)
 {
 	u32 i, sectors, bytes;
@@ -190,9 +194,9 @@ static void ring_torn(struct disk_env *env)
 	memcpy(copy, env->p, IMG_SIZE / 4);
 	last = env->tail.index;
 	bytes = img_write(env, 6, 5, 700);
-	EXPECT(env, env->tail.lap == 3 && env->tail.index > last + 2);
+	CASE_EXPECT(env, env->tail.lap == 3 && env->tail.index > last + 2);
 	sectors = bytes / 512;
-	EXPECT(env, sectors >= 4 && sectors < 12);
+	CASE_EXPECT(env, sectors >= 4 && sectors < 12);
 	memcpy(copy + IMG_SIZE / 4, env->p, IMG_SIZE / 4);
 	for (mask = 0; mask < (1ULL << sectors); mask++) {
 		memcpy(env->p, copy, IMG_SIZE / 4);
@@ -201,18 +205,19 @@ static void ring_torn(struct disk_env *env)
 				memcpy(env->p + env->start + i * 512,
 				       copy + IMG_SIZE / 4 + env->start + i * 512,
 				       512);
-		EXPECT(env, img_recover(env) == 0);
-		EXPECT(env, env->s.tail.index >= last);
-		EXPECT(env, (env->s.tail.index == env->tail.index) ==
-			    (mask + 1 == 1ULL << sectors));
+		CASE_EXPECT(env, img_recover(env) == 0);
+		CASE_EXPECT(env, env->s.tail.index >= last);
+		CASE_EXPECT(env, (env->s.tail.index == env->tail.index) ==
+				 (mask + 1 == 1ULL << sectors));
 	}
 }
 
+/* Recovery reports the index of a damaged record on either side of the wrap. */
 static void ring_damaged(struct disk_env *env)
 {
 	u64 i;
 
-	/* Any one of them but the last: more was written behind it. */
+	/* Skip the last record, where corruption looks like a torn write. */
 	for (i = 13; i < 19; i++) {
 		ring_small(env);
 		env->p[img_pos(env, i) + 128] ^= 1;
@@ -221,7 +226,7 @@ static void ring_damaged(struct disk_env *env)
 		memset(env->p + img_pos(env, i), 0, 128);
 		expect_bad(env, RAFT_DISK_NO_RECORD, i);
 	}
-	/* A lost write: where it should be is the lap before. */
+	/* Lose the write of record 20, so that its blocks still hold the previous lap. */
 	ring_small(env);
 	img_cut(env, 17);
 	i = raft_disk_round_up(env->at[19].pos, 512);
@@ -229,10 +234,10 @@ static void ring_damaged(struct disk_env *env)
 	img_write(env, 1, 3, 1300);
 	img_write(env, 1, 3, 10);
 	memcpy(env->p + i, env->p + IMG_SIZE / 2, 1536);
-	EXPECT(env, img_recover(env) == -EILSEQ && env->s.bad.index == 20);
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ && env->s.bad.index == 20);
 }
 
-/* The hard state that dropped what was written over is not the one found. */
+/* Recovery detects an outdated hard state whose first records the next lap has overwritten. */
 static void ring_state_lost(struct disk_env *env)
 {
 	u8 *copy = env->p + IMG_SIZE / 2;
@@ -252,7 +257,7 @@ static void ring_state_lost(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_STATE_LOST, 5);
 }
 
-/* A base that cannot be, with a good checksum. */
+/* Recovery rejects a hard state that has a valid checksum but an impossible base. */
 static void ring_base_bad(struct disk_env *env)
 {
 	ring_small(env);
@@ -277,7 +282,7 @@ static void ring_base_bad(struct disk_env *env)
 	env->st.base.crc ^= 1;
 	img_next_state(env);
 	expect_bad(env, RAFT_DISK_CHAIN, 13);
-	/* One that the records left long ago, and the first of them is lost. */
+	/* The base is three laps older than the records, and the first record is missing. */
 	img_format(env, 512, 32768);
 	img_boot(env);
 	env->st.base.lap = 3;
@@ -288,12 +293,12 @@ static void ring_base_bad(struct disk_env *env)
 	img_durable(env);
 	img_next_state(env);
 	memset(env->p + RAFT_DISK_DATA_POS, 0, 512);
-	EXPECT(env, img_recover(env) == -EILSEQ && !env->s.mends);
-	/* Another lap: what is there is of the lap before that, and noted. */
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ && !env->s.mends);
+	/* The base is one lap too new, so the durable records look like leftovers. */
 	ring_small(env);
 	env->st.base.lap++;
 	img_next_state(env);
-	EXPECT(env, img_recover(env) == -EILSEQ);
+	CASE_EXPECT(env, img_recover(env) == -EILSEQ);
 }
 
 #endif /* _RAFT_DISK_RING_CASES_H */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * encode_kunit.c - an APPEND from the cache equals one that is encoded afresh.
+ * encode_kunit.c - tests the cache of encoded APPEND messages.
  */
 #include <kunit/test.h>
 
@@ -30,6 +30,7 @@ static void expect_same(struct kunit *test, struct leader *l, u32 to, u64 prev, 
 	KUNIT_EXPECT_EQ(test, memcmp(cached.head, l->fresh, fresh.total), 0);
 }
 
+/* An APPEND from the cache equals a newly encoded one, for each receiver and range of entries. */
 static void raft_encode_test_cache(struct kunit *test)
 {
 	struct leader *l = kunit_kzalloc(test, sizeof(*l), GFP_KERNEL);

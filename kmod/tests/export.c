@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * export.c - what raft_kunit.ko tests of raft.ko.
+ * export.c - exports the functions of raft.ko that raft_kunit.ko tests.
  *
- * Linked into raft.ko for kernels with KUnit only, so that no file of the module
- * needs to know of the tests, and a production module exports nothing.
+ * Only test builds link this file, so a production module exports nothing.
  */
 #include <linux/export.h>
 

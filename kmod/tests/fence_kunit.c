@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fence_kunit.c - a fence and a suspend that has begun.
+ * fence_kunit.c - tests arming a fence while the machine suspends.  A fence restarts a machine
+ * whose service outlives the leader's lease.
  */
 #include <kunit/test.h>
 #include <linux/delay.h>
@@ -22,7 +23,11 @@ static void arm_work(struct work_struct *work)
 	a->err = raft_fence_arm(&a->g, &ioc);
 }
 
-/* The lead is lost during the sleep.  A fence that was armed before would restart the machine. */
+/*
+ * Arming a fence waits for a suspend in progress, and fails if the node no longer leads.
+ *
+ * A fence that was armed during the suspend would restart the machine on resume.
+ */
 static void raft_fence_test_suspend(struct kunit *test)
 {
 	struct arming *a = kunit_kzalloc(test, sizeof(*a), GFP_KERNEL);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * frag_golden.h - golden datagrams of messages that need more than one, what asks
- * for their fragments, and a packet of several: for KUnit and for the host.  The
- * includer supplies memory.
+ * frag_golden.h - generates the reference datagrams of the transport, for KUnit and the host.
+ *
+ * They cover fragments, acknowledgments of fragments, and several messages in one datagram.
  */
 #ifndef _RAFT_FRAG_GOLDEN_H
 #define _RAFT_FRAG_GOLDEN_H
@@ -12,19 +12,19 @@
 #define FRAG_GOLDEN_SHORT	(2 * RAFT_FRAG_DATA + 17)
 #define FRAG_GOLDEN_LONG	(RAFT_MSG_SHORT + 17)
 
-/* raft_snapshot_crc() of all datagrams, in order: of tests/golden/frag.hex. */
+/* The checksum of all datagrams in tests/golden/frag.hex, in order. */
 #define FRAG_GOLDEN_CRC		0x6270461bu
 
 /**
- * struct frag_golden - where the golden datagrams come from and go to
- * @emit: is given each one
- * @ctx: for @emit
- * @peer: memory
- * @mem: memory
- * @msg: memory, FRAG_GOLDEN_LONG bytes
- * @lent: memory, as much
- * @packet: memory
- * @bad: what was cut is not taken again
+ * struct frag_golden - the generator's callback and buffers, which the caller supplies
+ * @emit: called with each datagram
+ * @ctx: private data of @emit
+ * @peer: the receiver's reassembly state
+ * @mem: the receiver's buffers for short messages
+ * @msg: the message to send, of FRAG_GOLDEN_LONG bytes
+ * @lent: the receiver's buffer for a long message, of FRAG_GOLDEN_LONG bytes
+ * @packet: the datagram being built
+ * @bad: out: a datagram could not be built, or the receiver rejected it
  */
 struct frag_golden {
 	void (*emit)(struct frag_golden *g, const char *name, const u8 *gram,
@@ -38,7 +38,7 @@ struct frag_golden {
 	bool bad;
 };
 
-/* Fragment @i of a message: cut, told, and taken by the other end. */
+/* Emit fragment @i of a message of @total bytes, and pass it to the receiver. */
 static inline void frag_golden_fragment(struct frag_golden *g, const char *name,
 					u32 total, u32 i, struct raft_frag *f)
 {
@@ -74,7 +74,7 @@ static inline void frag_golden_fragment(struct frag_golden *g, const char *name,
 		g->bad = true;
 }
 
-/* The last fragment asks for an answer: which fragments are there. */
+/* Emit the receiver's reply to fragment @f, which lists the fragments that have arrived. */
 static inline void frag_golden_ask(struct frag_golden *g, const char *name,
 				   const struct raft_frag *f)
 {
@@ -88,7 +88,7 @@ static inline void frag_golden_ask(struct frag_golden *g, const char *name,
 		g->bad = true;
 }
 
-/* Heartbeats of three groups, as far as their size goes. */
+/* Emit one datagram with three heartbeat-sized messages of different groups. */
 static inline void frag_golden_packed(struct frag_golden *g, const char *name)
 {
 	struct raft_frag_msg m = {
@@ -122,7 +122,7 @@ static inline void frag_golden_packed(struct frag_golden *g, const char *name)
 	g->bad |= at != g->packet->len;
 }
 
-/* All of them, in the order of tests/golden/frag.hex. */
+/* Emit all datagrams, in the order of tests/golden/frag.hex. */
 static inline void frag_golden_all(struct frag_golden *g)
 {
 	struct raft_frag f = {};

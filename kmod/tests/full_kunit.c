@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * full_kunit.c - a log is called full, and has room again, whenever that room comes.
+ * full_kunit.c - tests when the log is reported as full.
  */
 #include <kunit/test.h>
 #include <linux/module.h>
@@ -9,7 +9,8 @@
 
 #define SIZE	1000
 
-static void raft_full_test_turns(struct kunit *test)
+/* A log is reported as full from the time that it refuses an entry until space is freed. */
+static void raft_full_test_transitions(struct kunit *test)
 {
 	struct raft_full f = { };
 
@@ -17,7 +18,7 @@ static void raft_full_test_turns(struct kunit *test)
 	raft_full_refused(&f, 100);
 	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, 5));
 	KUNIT_EXPECT_TRUE(test, f.told);
-	/* The log has grown, and refuses again.  Any freed space ends that. */
+	/* After a second refusal with less room, even one freed byte ends the full state. */
 	raft_full_refused(&f, 50);
 	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 50, 5));
 	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 51, 5));
@@ -25,8 +26,8 @@ static void raft_full_test_turns(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, 5));
 }
 
-/* A snapshot makes room between the refusal and the look: then there is none to wait for. */
-static void raft_full_test_room_before_look(struct kunit *test)
+/* A log is not reported as full if space is freed between the refusal and the next check. */
+static void raft_full_test_freed_before_check(struct kunit *test)
 {
 	struct raft_full f = { };
 
@@ -37,8 +38,8 @@ static void raft_full_test_room_before_look(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, 5));
 }
 
-/* A large entry was refused, but smaller ones are taken. */
-static void raft_full_test_takes_others(struct kunit *test)
+/* A log that refused a large entry is not full while it accepts others and has ample room. */
+static void raft_full_test_small_entries_fit(struct kunit *test)
 {
 	struct raft_full f = { };
 
@@ -53,9 +54,9 @@ static void raft_full_test_takes_others(struct kunit *test)
 }
 
 static struct kunit_case raft_full_cases[] = {
-	KUNIT_CASE(raft_full_test_turns),
-	KUNIT_CASE(raft_full_test_room_before_look),
-	KUNIT_CASE(raft_full_test_takes_others),
+	KUNIT_CASE(raft_full_test_transitions),
+	KUNIT_CASE(raft_full_test_freed_before_check),
+	KUNIT_CASE(raft_full_test_small_entries_fit),
 	{}
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * inbox_kunit.c - posts and reports for the owner thread: order, bounds, the
- * race with the end.
+ * inbox_kunit.c - tests the owner thread's input queues: the inbox of requests, and the ring of the
+ * WAL's completion reports.
  */
 #include <kunit/test.h>
 #include <linux/completion.h>
@@ -22,6 +22,7 @@ struct post {
 
 static struct post posts[POSTS];
 
+/* The inbox returns requests in the order in which they were posted. */
 static void raft_inbox_test_order(struct kunit *test)
 {
 	struct raft_inbox inbox;
@@ -43,7 +44,7 @@ static void raft_inbox_test_order(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, !raft_inbox_take(&inbox, &full));
 }
 
-/* Who finds it full, at any moment, is told by the next take. */
+/* A full inbox refuses a request, and the next raft_inbox_take() reports that it was full. */
 static void raft_inbox_test_bound(struct kunit *test)
 {
 	struct raft_inbox inbox;
@@ -63,6 +64,7 @@ static void raft_inbox_test_bound(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, full);
 }
 
+/* Posting to a closed inbox returns -ECANCELED, and no request is lost. */
 static void raft_inbox_test_close(struct kunit *test)
 {
 	struct raft_inbox inbox;
@@ -72,7 +74,7 @@ static void raft_inbox_test_close(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, raft_inbox_post(&inbox, &posts[0].node), 0);
 	raft_inbox_close(&inbox);
 	KUNIT_EXPECT_TRUE(test, raft_inbox_take(&inbox, &full) == &posts[0].node);
-	/* The late poster finds his own post. */
+	/* A request posted after the close stays in the inbox, and its sender must take it out. */
 	KUNIT_EXPECT_EQ(test, raft_inbox_post(&inbox, &posts[1].node),
 			-ECANCELED);
 	KUNIT_EXPECT_TRUE(test, raft_inbox_take(&inbox, &full) == &posts[1].node);
@@ -84,7 +86,7 @@ struct race {
 	struct completion done;
 };
 
-/* Posts until told that it is over, and then empties the inbox as it must. */
+/* Post up to POSTS requests.  If the inbox is closed meanwhile, stop and drain it. */
 static int race_poster(void *arg)
 {
 	struct race *r = arg;
@@ -105,6 +107,7 @@ static int race_poster(void *arg)
 	return 0;
 }
 
+/* When posting races with closing, the two threads take out as many requests as were posted. */
 static void raft_inbox_test_race(struct kunit *test)
 {
 	struct task_struct *task;
@@ -123,7 +126,7 @@ static void raft_inbox_test_race(struct kunit *test)
 	for (node = raft_inbox_take(&r->inbox, &full); node; node = node->next)
 		taken++;
 	wait_for_completion(&r->done);
-	/* Those that were posted after our take he took, if he met the end. */
+	/* race_poster() has stored its number of posts in posts[0].n. */
 	KUNIT_EXPECT_EQ(test, taken + r->taken, posts[0].n);
 }
 
@@ -160,6 +163,7 @@ static void reports_expect(struct kunit *test, struct raft_reports *r, u64 seq,
 	KUNIT_EXPECT_EQ(test, report.error, 0);
 }
 
+/* Completion reports keep their order, and in a full ring a new report replaces the last one. */
 static void raft_inbox_test_reports(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);
@@ -167,7 +171,6 @@ static void raft_inbox_test_reports(struct kunit *test)
 	u64 i;
 
 	KUNIT_EXPECT_FALSE(test, raft_reports_take(r, &report));
-	/* Eight too many: the last one stands for them. */
 	for (i = 1; i <= RAFT_REPORTS_MAX + 8; i++)
 		reports_put(r, i, 100 + i, 0);
 	for (i = 1; i < RAFT_REPORTS_MAX; i++)
@@ -176,13 +179,14 @@ static void raft_inbox_test_reports(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, raft_reports_take(r, &report));
 }
 
+/* Reports up to the limit of raft_reports_quiet() do not wake the owner thread, but errors do. */
 static void raft_inbox_test_reports_quiet(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);
 
 	KUNIT_EXPECT_FALSE(test, raft_reports_quiet(r, 2));
 	KUNIT_EXPECT_FALSE(test, reports_put(r, 1, 101, 0));
-	/* An acknowledgment has made the unread report urgent. */
+	/* Lowering the limit reveals that an unread report has missed its wakeup. */
 	KUNIT_EXPECT_TRUE(test, raft_reports_quiet(r, 0));
 	KUNIT_EXPECT_TRUE(test, reports_put(r, 2, 102, 0));
 	KUNIT_EXPECT_FALSE(test, raft_reports_quiet(r, 3));
@@ -192,10 +196,11 @@ static void raft_inbox_test_reports_quiet(struct kunit *test)
 }
 
 /*
- * A batch without entries may have cut the entry of the batch before it.  So each
- * entry keeps the number of its own batch, however full the ring is.
+ * A full ring never merges a report that has an entry into a later report that has none.
+ *
+ * The later batch may have truncated that entry.
  */
-static void raft_inbox_test_reports_apart(struct kunit *test)
+static void raft_inbox_test_reports_unmerged(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);
 	struct raft_report report = {};
@@ -212,6 +217,7 @@ static void raft_inbox_test_reports_apart(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, raft_reports_take(r, &report));
 }
 
+/* An error report gets into a full ring, and no later report replaces it. */
 static void raft_inbox_test_reports_error(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);
@@ -235,7 +241,7 @@ static struct kunit_case raft_inbox_cases[] = {
 	KUNIT_CASE(raft_inbox_test_race),
 	KUNIT_CASE(raft_inbox_test_reports),
 	KUNIT_CASE(raft_inbox_test_reports_quiet),
-	KUNIT_CASE(raft_inbox_test_reports_apart),
+	KUNIT_CASE(raft_inbox_test_reports_unmerged),
 	KUNIT_CASE(raft_inbox_test_reports_error),
 	{}
 };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * net_peer_kunit.c - addresses in a configuration, and the table of other nodes:
- * what a configuration, a non-member and want of memory make of it.
+ * net_peer_kunit.c - tests the table of peers, and the network state that it keeps for each peer.
  */
 #include <kunit/test.h>
 #include <linux/bitops.h>
@@ -26,6 +25,7 @@ static struct raft_ioc_member ip4(u32 id, u8 last)
 	};
 }
 
+/* An IPv4 address has the expected encoding, and converts back to the same socket address. */
 static void raft_address_test_ip4(struct kunit *test)
 {
 	static const u8 wire[RAFT_ADDR_BYTES] = {
@@ -47,6 +47,7 @@ static void raft_address_test_ip4(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ntohl(in->sin_addr.s_addr), 0x0a000009);
 }
 
+/* A link-local IPv6 address keeps its scope id through encoding and decoding. */
 static void raft_address_test_ip6(struct kunit *test)
 {
 	struct raft_ioc_member m = {
@@ -70,16 +71,16 @@ static void raft_address_test_ip6(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, in6->sin6_addr.s6_addr[15], 7);
 }
 
-/* It came over the network: one byte set to what nobody may give. */
+/* Decoding rejects an invalid family, scope, address or port, and clears its output. */
 static void raft_address_test_bad(struct kunit *test)
 {
 	static const struct {
 		int at;
 		u8 value;
 	} bad[] = {
-		{ 0, 0 }, { 0, AF_INET6 }, { 1, 1 },	/* family */
-		{ 4, 1 },				/* scope of IPv4 */
-		{ 8, 0 }, { 8, 224 }, { 12, 1 },	/* address */
+		{ 0, 0 }, { 0, AF_INET6 }, { 1, 1 },	/* invalid family or padding */
+		{ 4, 1 },				/* IPv4 has no scope id */
+		{ 8, 0 }, { 8, 224 }, { 12, 1 },	/* not unicast, or too long */
 	};
 	struct raft_ioc_member m = ip4(3, 9), back, nowhere = { .id = 3 };
 	struct sockaddr_storage ss;
@@ -111,7 +112,7 @@ static struct raft_net_peers *new_table(struct kunit *test)
 	return rs;
 }
 
-/* Nodes @first to @last, where they are. */
+/* Return a member list with the ids @first to @last.  Node N has the address 10.0.0.N. */
 static struct raft_membership *members(struct kunit *test, u32 first, u32 last)
 {
 	struct raft_membership *c;
@@ -136,6 +137,7 @@ static u32 count(const struct raft_net_peers *rs, bool member)
 	return n;
 }
 
+/* The peer table follows the configuration as members are added, moved and removed. */
 static void raft_net_peer_test_configure(struct kunit *test)
 {
 	struct raft_membership *c = members(test, 1, 3);
@@ -152,7 +154,7 @@ static void raft_net_peer_test_configure(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, three);
 	three->heard = 77;
 
-	/* It moved: what is known of it stays. */
+	/* A member keeps its state when its address changes. */
 	raft_address_encode(c->m[2].addr, &m);
 	raft_net_peer_configure(rs, c);
 	KUNIT_EXPECT_PTR_EQ(test, raft_net_peer_find(rs, 3), three);
@@ -161,20 +163,21 @@ static void raft_net_peer_test_configure(struct kunit *test)
 			ntohl(((struct sockaddr_in *)&three->addr)->sin_addr.s_addr),
 			0x0a000063);
 
-	/* It left: it is told, so it keeps its address. */
+	/* A removed member keeps its address, so that it can be told of its removal. */
 	raft_net_peer_configure(rs, members(test, 1, 2));
 	KUNIT_EXPECT_EQ(test, count(rs, true), 1);
 	KUNIT_EXPECT_PTR_EQ(test, raft_net_peer_find(rs, 3), three);
 	KUNIT_EXPECT_FALSE(test, three->member);
 	KUNIT_EXPECT_GT(test, three->addr_len, 0);
 
-	/* Nobody understands its address: it is a member, and nowhere. */
+	/* A member with an invalid address stays in the table, but has no socket address. */
 	c->m[2].addr[0] = 9;
 	raft_net_peer_configure(rs, c);
 	KUNIT_EXPECT_TRUE(test, three->member);
 	KUNIT_EXPECT_EQ(test, three->addr_len, 0);
 }
 
+/* At the limit of non-members, a new one replaces the least recently seen. */
 static void raft_net_peer_test_nonmembers(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table(test);
@@ -184,7 +187,7 @@ static void raft_net_peer_test_nonmembers(struct kunit *test)
 	for (id = 100; id < 100 + RAFT_NONMEMBERS; id++)
 		raft_net_peer_add_nonmember(rs, id, id);
 	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_NONMEMBERS);
-	/* The first was heard again, so the second goes. */
+	/* Node 100 is seen again, so node 101 becomes the oldest. */
 	raft_net_peer_find(rs, 100)->last_seen = 1000;
 	raft_net_peer_add_nonmember(rs, 200, 2000);
 	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_NONMEMBERS);
@@ -193,7 +196,7 @@ static void raft_net_peer_test_nonmembers(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, count(rs, true), 2);
 }
 
-/* All places taken: non-members make room for members, never the reverse. */
+/* In a full table, members replace non-members, but never the reverse. */
 static void raft_net_peer_test_full(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table(test);
@@ -208,13 +211,13 @@ static void raft_net_peer_test_full(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, count(rs, true), RAFT_MAX_NODES);
 	for (id = 52; id <= 67; id++)
 		KUNIT_EXPECT_NOT_NULL(test, raft_net_peer_find(rs, id));
-	/* Those that left are non-members now: the next one takes a place. */
+	/* The removed members now count as non-members, so a new non-member can replace one. */
 	raft_net_peer_add_nonmember(rs, 300, 300);
 	KUNIT_EXPECT_NOT_NULL(test, raft_net_peer_find(rs, 300));
 	KUNIT_EXPECT_EQ(test, count(rs, true), RAFT_MAX_NODES);
 }
 
-/* A table whose nodes may get and send messages of several fragments. */
+/* Return a peer table with a pool of buffers for fragmented messages. */
 static struct raft_net_peers *new_table_with_pool(struct kunit *test)
 {
 	struct raft_frag_pool *pool = kunit_kzalloc(test, sizeof(*pool),
@@ -227,7 +230,8 @@ static struct raft_net_peers *new_table_with_pool(struct kunit *test)
 	return rs;
 }
 
-static void raft_net_peer_test_memory(struct kunit *test)
+/* Each peer gets its own fragment buffer, which is reset when another node takes over the slot. */
+static void raft_net_peer_test_frag_buffers(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table_with_pool(test);
 	struct raft_frag_pool *pool = rs->pool;
@@ -242,11 +246,11 @@ static void raft_net_peer_test_memory(struct kunit *test)
 	frags = two->frags;
 	KUNIT_EXPECT_NOT_NULL(test, frags);
 	KUNIT_EXPECT_PTR_NE(test, frags, three->frags);
-	/* More than what is kept is there only when a worker has fetched it. */
+	/* A worker refills the pool's spare buffers. */
 	flush_work(&pool->work);
 	KUNIT_EXPECT_NOT_NULL(test, pool->spare[0]);
 
-	/* Another node in its place has it, and nothing of what was in it. */
+	/* Node 102 takes over node 2's slot and buffer, but must not see the buffer's old state. */
 	frags->state.clock = 9;
 	raft_net_peer_configure(rs, members(test, 1, 1));
 	raft_net_peer_add_nonmember(rs, 100, 1);
@@ -261,8 +265,8 @@ static void raft_net_peer_test_memory(struct kunit *test)
 	raft_frag_pool_exit(pool);
 }
 
-/* What other groups had in memory that is lent again is not seen; what is too much goes. */
-static void raft_frag_pool_test_lent(struct kunit *test)
+/* The pool resets each buffer that it hands out, and frees surplus buffers that are returned. */
+static void raft_frag_pool_test_reuse(struct kunit *test)
 {
 	struct raft_frag_pool *pool = new_table_with_pool(test)->pool;
 	struct raft_frag_buf *frags[RAFT_FRAG_POOL_SPARE + 2] = {};
@@ -273,7 +277,7 @@ static void raft_frag_pool_test_lent(struct kunit *test)
 			pool->spare[0]->state.clock = 9;
 		frags[i] = raft_frag_pool_get(pool, RAFT_FRAG_DATA);
 		KUNIT_EXPECT_TRUE(test, frags[i] && !frags[i]->state.clock);
-		/* The next one has what a worker fetches. */
+		/* Let the worker refill the pool for the next iteration. */
 		flush_work(&pool->work);
 	}
 	for (i = 0; i < ARRAY_SIZE(frags); i++)
@@ -284,8 +288,8 @@ static void raft_frag_pool_test_lent(struct kunit *test)
 	raft_frag_pool_exit(pool);
 }
 
-/* Memory that nobody has needed for a while is there for others. */
-static void raft_net_peer_test_rest(struct kunit *test)
+/* A peer's fragment buffer returns to the pool once it has been idle for RAFT_FRAG_LIFE. */
+static void raft_net_peer_test_idle_buffers(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table_with_pool(test);
 	struct raft_frag_pool *pool = rs->pool;
@@ -315,7 +319,7 @@ static void raft_net_peer_test_rest(struct kunit *test)
 	raft_frag_pool_exit(pool);
 }
 
-/* Entry 7 is committed: what tells the node as much? */
+/* A deferred commit notification is canceled only by a message that announces the same commit. */
 static void raft_net_peer_test_commit_notify(struct kunit *test)
 {
 	static const struct {
@@ -323,13 +327,13 @@ static void raft_net_peer_test_commit_notify(struct kunit *test)
 		bool told;
 	} cases[] = {
 		{ { .type = RAFT_MSG_HEARTBEAT, .term = 3, .commit = 7 }, true },
-		/* It has not said yet that it has entry 7. */
+		/* The heartbeat's commit index is too low to announce entry 7. */
 		{ { .type = RAFT_MSG_HEARTBEAT, .term = 3, .commit = 6 }, false },
 		{ { .type = RAFT_MSG_APPEND, .term = 3, .commit = 7, .index = 7,
 		    .n_entries = 1 }, true },
 		{ { .type = RAFT_MSG_APPEND, .term = 3, .commit = 8, .index = 5,
 		    .n_entries = 2 }, true },
-		/* By which it does not see that its entry 7 is the leader's. */
+		/* This APPEND ends at entry 6, so the follower cannot commit entry 7. */
 		{ { .type = RAFT_MSG_APPEND, .term = 3, .commit = 8, .index = 5,
 		    .n_entries = 1 }, false },
 		{ { .type = RAFT_MSG_APPEND, .term = 3, .commit = 6, .index = 7,
@@ -356,8 +360,13 @@ static void raft_net_peer_test_commit_notify(struct kunit *test)
 	}
 }
 
-/* Else a node with the whole log would go on answering a leader that has moved unknown. */
-static void raft_net_peer_test_overruled(struct kunit *test)
+/*
+ * A new term resets the highest index that a peer is known to have.
+ *
+ * Otherwise a follower with a complete log would seem to lag, and would keep copying its replies to
+ * an address of the leader that is not in the configuration.
+ */
+static void raft_net_peer_test_new_term(struct kunit *test)
 {
 	struct raft_net_peer *peer = kunit_kzalloc(test, sizeof(*peer), GFP_KERNEL);
 	struct raft_net_rx *rx = kunit_kzalloc(test, sizeof(*rx), GFP_KERNEL);
@@ -381,11 +390,11 @@ static struct kunit_case raft_net_peer_cases[] = {
 	KUNIT_CASE(raft_net_peer_test_configure),
 	KUNIT_CASE(raft_net_peer_test_nonmembers),
 	KUNIT_CASE(raft_net_peer_test_full),
-	KUNIT_CASE(raft_net_peer_test_memory),
-	KUNIT_CASE(raft_frag_pool_test_lent),
-	KUNIT_CASE(raft_net_peer_test_rest),
+	KUNIT_CASE(raft_net_peer_test_frag_buffers),
+	KUNIT_CASE(raft_frag_pool_test_reuse),
+	KUNIT_CASE(raft_net_peer_test_idle_buffers),
 	KUNIT_CASE(raft_net_peer_test_commit_notify),
-	KUNIT_CASE(raft_net_peer_test_overruled),
+	KUNIT_CASE(raft_net_peer_test_new_term),
 	{}
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * nonce_kunit.c - different datagrams get different nonces, even from the same state.
+ * nonce_kunit.c - tests that different datagrams get different nonces, even after a VM rollback.
  */
 #include <kunit/test.h>
 #include <linux/vmalloc.h>
@@ -54,7 +54,7 @@ static u32 seal(struct sender *s, const void *data, u32 len, bool bulk)
 	return raft_keys_seal(&s->link, &s->peer, &s->frame, &frag, bulk);
 }
 
-/* The salt that a machine uses for @data each time that it is rolled back. */
+/* Encrypt @data and return the nonce's salt.  Then rewind the counter, as a VM rollback would. */
 static u64 salt_after_rollback(struct sender *s, const void *data, u32 len)
 {
 	u64 salt;
@@ -73,6 +73,7 @@ static bool opens(struct sender *s, u32 size)
 	       !raft_keys_open(&s->link, s->frame.bytes, &f);
 }
 
+/* The nonce's salt depends on the length of the datagram, and on each of its bytes. */
 static void raft_nonce_test_bytes(struct kunit *test)
 {
 	struct sender *s = test->priv;
@@ -90,7 +91,11 @@ static void raft_nonce_test_bytes(struct kunit *test)
 	}
 }
 
-/* All records that are followed by their own CRC have the same CRC. */
+/*
+ * Two messages with equal CRCs get different salts.
+ *
+ * Such messages are common: all records that end with their own CRC have the same overall CRC.
+ */
 static void raft_nonce_test_equal_crcs(struct kunit *test)
 {
 	__le32 data[40] = {};
@@ -105,7 +110,7 @@ static void raft_nonce_test_equal_crcs(struct kunit *test)
 	KUNIT_EXPECT_NE(test, salt[0], salt[1]);
 }
 
-/* The GCM nonce has only 28 bits of the counter, so the next epoch needs another subkey. */
+/* AES-GCM switches to a new subkey when the 28 counter bits in its nonce wrap around. */
 static void raft_nonce_test_epoch(struct kunit *test)
 {
 	struct sender *s = test->priv;
@@ -128,13 +133,14 @@ static void raft_nonce_test_epoch(struct kunit *test)
 	KUNIT_EXPECT_NE(test, memcmp(tag[0], tag[1], RAFT_SEAL_TAG), 0);
 }
 
+/* A datagram fails authentication if its nonce, ciphertext or tag has been changed. */
 static void raft_nonce_test_forgery(struct kunit *test)
 {
 	struct sender *s = test->priv;
 	const u8 data[160] = {};
 	u32 i, size;
 
-	/* A changed key id would be reported, which needs a whole group. */
+	/* Skip the key id: an unknown id is logged, and this test has no group to log it for. */
 	for (i = RAFT_SEAL_HEAD - 16; i < RAFT_SEAL_HEAD + sizeof(data) + RAFT_SEAL_TAG; i++) {
 		size = seal(s, data, sizeof(data), false);
 		s->frame.bytes[i] ^= 0x10;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * payload_kunit.c - payloads of each size hold their bytes, and waste little memory.
+ * payload_kunit.c - tests the allocation and checksums of payloads, the buffers that hold commands.
  */
 #include <kunit/test.h>
 #include <linux/random.h>
@@ -11,7 +11,7 @@
 #include "core/raft_core.h"
 #include "lib/payload.h"
 
-/* KASAN and kmemleak judge, too. */
+/* Payloads with sizes around each power of two are fully writable.  KASAN detects any overrun. */
 static void raft_payload_test_sizes(struct kunit *test)
 {
 	static const int beside[] = { -64, -1, 0, 1 };
@@ -31,6 +31,7 @@ static void raft_payload_test_sizes(struct kunit *test)
 	}
 }
 
+/* A 4 KiB payload has a separate header, so its allocation is not rounded up to 8 KiB. */
 static void raft_payload_test_page(struct kunit *test)
 {
 	struct raft_payload *p = raft_payload_alloc(SZ_4K, GFP_KERNEL);
@@ -40,7 +41,7 @@ static void raft_payload_test_page(struct kunit *test)
 	raft_payload_put(p);
 }
 
-/* Payloads of mixed sizes do not overlap, and survive their neighbors. */
+/* Payloads that share a block do not overlap, and stay valid when their neighbors are freed. */
 static void raft_payload_test_carve(struct kunit *test)
 {
 	struct raft_payload *p[64], *block = NULL;
@@ -59,6 +60,7 @@ static void raft_payload_test_carve(struct kunit *test)
 	}
 }
 
+/* A shared block is allocated only for several payloads, each of which holds a reference to it. */
 static void raft_payload_test_block(struct kunit *test)
 {
 	struct raft_payload *a, *b, *block = NULL;

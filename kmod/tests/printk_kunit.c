@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * printk_kunit.c - what the owner says is kept for a worker, and no group hides another's.
+ * printk_kunit.c - tests the owner thread's deferred and rate-limited kernel log messages.
  */
 #include <kunit/test.h>
 #include <linux/module.h>
@@ -17,7 +17,7 @@ static struct raft_printk *new_printk(struct kunit *test)
 	return s;
 }
 
-/* Noise in one group, and in one sentence of it. */
+/* The rate limit applies separately to each group and each format string. */
 static void raft_printk_test_limits(struct kunit *test)
 {
 	struct raft_printk *noisy = new_printk(test), *other = new_printk(test);
@@ -35,10 +35,10 @@ static void raft_printk_test_limits(struct kunit *test)
 	raft_printk_flush(other);
 }
 
-/* A group with many kinds of trouble is told each. */
+/* A new format string is printed even if all rate limit slots are in use. */
 static void raft_printk_test_topics(struct kunit *test)
 {
-	/* The address stands for the sentence, so each letter begins another one. */
+	/* Formats are compared by address, so each suffix of this string is a new format. */
 	static const char many[] = "kunit: one of more sentences than places: %d\n";
 	struct raft_printk *s = new_printk(test);
 	int i;
@@ -48,13 +48,13 @@ static void raft_printk_test_topics(struct kunit *test)
 	raft_printk_flush(s);
 }
 
-/* The worker waits: what is too much is left out, and nothing else. */
+/* A full queue drops and counts new messages, and still prints the queued ones. */
 static void raft_printk_test_full(struct kunit *test)
 {
 	struct raft_printk *s = new_printk(test);
 	int i;
 
-	/* Nobody queues work that is pending already. */
+	/* Mark the work as pending, so that the worker does not run and drain the queue. */
 	KUNIT_ASSERT_FALSE(test, test_and_set_bit(WORK_STRUCT_PENDING_BIT,
 						  work_data_bits(&s->work)));
 	for (i = 0; i < RAFT_PRINTK_LINES + 2; i++)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * result_kunit.c - results of commands: who gets which, what is kept, in which
- * order it goes, and those who leave.
+ * result_kunit.c - tests how the state machine's results reach waiting callers, and how they are
+ * cached for client sessions.
  */
 #include <kunit/test.h>
 #include <linux/kernel.h>
@@ -33,7 +33,7 @@ static struct raft_payload *bytes(struct kunit *test, u8 byte, u32 len)
 	return p;
 }
 
-/* The state machine: @len bytes of @byte. */
+/* Act as the state machine: report @len copies of @byte as the result of entry @index. */
 static void give(struct kunit *test, struct raft_results *rs, u64 index,
 		 u64 client, u8 byte, u32 len)
 {
@@ -43,7 +43,7 @@ static void give(struct kunit *test, struct raft_results *rs, u64 index,
 	raft_payload_put(p);
 }
 
-/* The state there is now, without waiting; of what is given the first byte. */
+/* Return the state of @w without waiting, and store the result's first byte in @byte. */
 static u32 look(struct raft_results *rs, struct raft_wanted *w, u8 *byte)
 {
 	struct raft_payload *result;
@@ -79,7 +79,9 @@ static void done(struct raft_results *rs)
 	raft_result_free(rs);
 }
 
-/* In the order of the log, whatever the order in which they were asked for. */
+/*
+ * Each waiter gets the result for its own index, regardless of the order in which they registered.
+ */
 static void raft_result_test_order(struct kunit *test)
 {
 	static const u64 index[] = { 7, 3, 9, 5, 3 };
@@ -98,7 +100,7 @@ static void raft_result_test_order(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, byte, 'c');
 	KUNIT_EXPECT_EQ(test, look(rs, &w[4], &byte), RAFT_RESULT_GIVEN);
 	KUNIT_EXPECT_EQ(test, look(rs, &w[3], &byte), RAFT_RESULT_LATE);
-	/* 5 is passed over. */
+	/* The state machine skips index 5, so that waiter gets no result. */
 	give(test, rs, 7, 0, 'g', 10);
 	KUNIT_EXPECT_EQ(test, look(rs, &w[3], &byte), RAFT_RESULT_NONE);
 	KUNIT_EXPECT_EQ(test, look(rs, &w[0], &byte), RAFT_RESULT_GIVEN);
@@ -106,13 +108,13 @@ static void raft_result_test_order(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, look(rs, &w[2], &byte), RAFT_RESULT_LATE);
 	for (i = 0; i < ARRAY_SIZE(w); i++)
 		raft_result_leave(rs, &w[i]);
-	/* Without a session only for those who waited. */
+	/* Results of commands without a session are not cached. */
 	KUNIT_EXPECT_EQ(test, rs->n, 0);
 	EXPECT_RESULT(test, rs, 3, 0, RAFT_RESULT_NONE, 0);
 	done(rs);
 }
 
-/* An index without a word about it, and an empty result, are different. */
+/* An empty result is distinct from no result. */
 static void raft_result_test_empty(struct kunit *test)
 {
 	struct raft_results *rs = new_results(test);
@@ -130,8 +132,8 @@ static void raft_result_test_empty(struct kunit *test)
 	done(rs);
 }
 
-/* Of each session the newest; one that begins anew changes nothing. */
-static void raft_result_test_kept(struct kunit *test)
+/* The cache keeps each session's newest result, and ignores results that are reported again. */
+static void raft_result_test_cache(struct kunit *test)
 {
 	struct raft_results *rs = new_results(test);
 
@@ -139,7 +141,7 @@ static void raft_result_test_kept(struct kunit *test)
 	give(test, rs, 11, 2, 'b', 6);
 	EXPECT_RESULT(test, rs, 10, 1, RAFT_RESULT_GIVEN, 'a');
 	EXPECT_RESULT(test, rs, 11, 2, RAFT_RESULT_GIVEN, 'b');
-	/* The index is another session's. */
+	/* Session 2 cannot read the result of session 1. */
 	EXPECT_RESULT(test, rs, 10, 2, RAFT_RESULT_NONE, 0);
 	give(test, rs, 12, 1, 'c', 7);
 	EXPECT_RESULT(test, rs, 10, 1, RAFT_RESULT_NONE, 0);
@@ -154,8 +156,8 @@ static void raft_result_test_kept(struct kunit *test)
 	done(rs);
 }
 
-/* Too many: the one given longest ago goes, not the one of the lowest session. */
-static void raft_result_test_many(struct kunit *test)
+/* Above RAFT_RESULTS_MAX results, the cache evicts the oldest result. */
+static void raft_result_test_count_limit(struct kunit *test)
 {
 	struct raft_results *rs = new_results(test);
 	u64 i;
@@ -174,8 +176,8 @@ static void raft_result_test_many(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, rs->n, 0);
 }
 
-/* Too many bytes. */
-static void raft_result_test_bytes(struct kunit *test)
+/* Above RAFT_RESULTS_BYTES in total, the cache evicts the oldest result. */
+static void raft_result_test_byte_limit(struct kunit *test)
 {
 	const u32 fit = RAFT_RESULTS_BYTES / RAFT_RESULT_MAX;
 	struct raft_results *rs = new_results(test);
@@ -194,7 +196,7 @@ static void raft_result_test_bytes(struct kunit *test)
 	done(rs);
 }
 
-/* Who leaves before or after the command is decided is not remembered. */
+/* A waiter that gives up leaves nothing behind, whether or not its index was already known. */
 static void raft_result_test_leave(struct kunit *test)
 {
 	struct raft_results *rs = new_results(test);
@@ -210,13 +212,13 @@ static void raft_result_test_leave(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, RB_EMPTY_ROOT(&rs->wanted.rb_root));
 	raft_result_leave(rs, &w);
 	KUNIT_EXPECT_TRUE(test, RB_EMPTY_ROOT(&rs->wanted.rb_root));
-	/* A result that nobody fetched is given back. */
+	/* Leaving releases a result that the waiter has not read. */
 	raft_result_prepare(&w);
 	raft_result_want(rs, &w, 3, 0);
 	give(test, rs, 3, 0, 'a', 1);
 	raft_result_leave(rs, &w);
 	KUNIT_EXPECT_NULL(test, w.result);
-	/* The end of the group. */
+	/* Once the group stops, both current and new waiters are woken without a result. */
 	raft_result_prepare(&w);
 	raft_result_want(rs, &w, 4, 0);
 	raft_result_close(rs);
@@ -230,7 +232,7 @@ static void raft_result_test_leave(struct kunit *test)
 	done(rs);
 }
 
-/* More callers wait than one raft_result_close() wakes, so a worker wakes the rest. */
+/* Closing wakes all waiters, even if there are so many that a worker must finish the job. */
 static void raft_result_test_crowd(struct kunit *test)
 {
 	const int n = 200;
@@ -257,9 +259,9 @@ static void raft_result_test_crowd(struct kunit *test)
 static struct kunit_case raft_result_cases[] = {
 	KUNIT_CASE(raft_result_test_order),
 	KUNIT_CASE(raft_result_test_empty),
-	KUNIT_CASE(raft_result_test_kept),
-	KUNIT_CASE(raft_result_test_many),
-	KUNIT_CASE(raft_result_test_bytes),
+	KUNIT_CASE(raft_result_test_cache),
+	KUNIT_CASE(raft_result_test_count_limit),
+	KUNIT_CASE(raft_result_test_byte_limit),
 	KUNIT_CASE(raft_result_test_leave),
 	KUNIT_CASE(raft_result_test_crowd),
 	{}

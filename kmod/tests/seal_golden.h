@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * seal_golden.h - a golden sealed datagram, for KUnit and for the host: the ciphers of
- * both make the same bytes.
+ * seal_golden.h - a reference encrypted datagram, on which the kernel's and the host's
+ * ciphers must agree.
  */
 #ifndef _RAFT_SEAL_GOLDEN_H
 #define _RAFT_SEAL_GOLDEN_H
@@ -9,16 +9,16 @@
 #include "format/seal.h"
 
 #define SEAL_GOLDEN_LEN		1000
-/* The tag of raft_seal(), its first bytes first. */
+/* The first eight bytes of the expected authentication tag, as a big-endian number. */
 #define SEAL_GOLDEN_TAG		0x15789a0e323a7cebULL
 
 /**
- * seal_golden() - seal the golden datagram
- * @buf: RAFT_DATAGRAM_MAX bytes
- * @data: SEAL_GOLDEN_LEN bytes, filled in
- * @key: filled in
+ * seal_golden() - build and encrypt the reference datagram
+ * @buf: out: the datagram; needs RAFT_DATAGRAM_MAX bytes
+ * @data: out: the plaintext, of SEAL_GOLDEN_LEN bytes
+ * @key: out: the key
  *
- * Return: bytes of @buf.
+ * Return: the length of the datagram.
  */
 static inline u32 seal_golden(u8 *buf, u8 *data, struct raft_key *key)
 {

@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * snapshot_head_cases.h - cases about the head of a snapshot's file, for KUnit and for the
- * host.  The includer supplies memory and a judge.
+ * snapshot_head_cases.h - tests the header of a snapshot file, in KUnit and on the host.
  */
 #ifndef _RAFT_SNAPSHOT_HEAD_CASES_H
 #define _RAFT_SNAPSHOT_HEAD_CASES_H
 
 #include "format/snapshot_head.h"
+#include "expect.h"
 
 /**
- * struct slot_env - one run of one case
- * @expect: judges a condition; must not return if it does not hold
- * @ctx: for @expect
- * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes
+ * struct slot_env - the state of one case
+ * @ctx: identifies the running test for CASE_EXPECT()
+ * @buf: a buffer of RAFT_SNAPSHOT_HEAD_BYTES for the encoded header
  */
 struct slot_env {
-	void (*expect)(struct slot_env *env, bool ok, const char *what,
-		       int line);
 	void *ctx;
 	u8 *buf;
 };
@@ -26,9 +23,7 @@ struct slot_case {
 	void (*run)(struct slot_env *env);
 };
 
-#define SLOT_EXPECT(cond) env->expect(env, (cond), #cond, __LINE__)
-
-#define SLOT_BYTES	(RAFT_SNAPSHOT_HEAD_BYTES + 5000ULL)	/* of the file */
+#define SLOT_BYTES	(RAFT_SNAPSHOT_HEAD_BYTES + 5000ULL)	/* size of the sample file */
 
 static inline struct raft_snapshot_head slot_sample(void)
 {
@@ -60,22 +55,23 @@ static inline bool slot_equal(const struct raft_snapshot_head *a,
 	       a->stored == b->stored && a->image == b->image;
 }
 
-static inline void slot_round(struct slot_env *env)
+/* The headers of complete and partial snapshots survive encoding and decoding. */
+static inline void slot_round_trip(struct slot_env *env)
 {
 	struct raft_snapshot_head a = slot_sample(), b;
 
 	raft_snapshot_head_encode(&a, env->buf);
-	SLOT_EXPECT(!raft_snapshot_head_decode(&b, env->buf, SLOT_BYTES));
-	SLOT_EXPECT(slot_equal(&a, &b));
+	CASE_EXPECT(env, !raft_snapshot_head_decode(&b, env->buf, SLOT_BYTES));
+	CASE_EXPECT(env, slot_equal(&a, &b));
 	a.state = RAFT_SLOT_PARTIAL;
 	a.stored = 4096;
 	a.image = 0;
 	raft_snapshot_head_encode(&a, env->buf);
-	SLOT_EXPECT(!raft_snapshot_head_decode(&b, env->buf, SLOT_BYTES));
-	SLOT_EXPECT(slot_equal(&a, &b));
+	CASE_EXPECT(env, !raft_snapshot_head_decode(&b, env->buf, SLOT_BYTES));
+	CASE_EXPECT(env, slot_equal(&a, &b));
 }
 
-/* The write of a head was torn between its copies: the newer one counts. */
+/* If a torn write updates only one copy of the header, decoding returns the newer copy. */
 static inline void slot_torn(struct slot_env *env)
 {
 	struct raft_snapshot_head a = slot_sample(), b, got;
@@ -90,33 +86,37 @@ static inline void slot_torn(struct slot_env *env)
 		memcpy(copy, env->buf, sizeof(copy));
 		raft_snapshot_head_encode(&a, env->buf);
 		memcpy(env->buf + i * RAFT_SNAPSHOT_HEAD_COPY, copy, sizeof(copy));
-		SLOT_EXPECT(!raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));
-		SLOT_EXPECT(slot_equal(&got, &b));
-		/* The first head of a file. */
+		CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));
+		CASE_EXPECT(env, slot_equal(&got, &b));
+		/* If the file's first header write is torn, the other copy is still zero. */
 		raft_snapshot_head_encode(&a, env->buf);
 		memset(env->buf + i * RAFT_SNAPSHOT_HEAD_COPY, 0, RAFT_SNAPSHOT_HEAD_COPY);
-		SLOT_EXPECT(!raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));
-		SLOT_EXPECT(slot_equal(&got, &a));
+		CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));
+		CASE_EXPECT(env, slot_equal(&got, &a));
 	}
 }
 
+/* Decoding distinguishes an empty file from a file with foreign data. */
 static inline void slot_foreign(struct slot_env *env)
 {
 	struct raft_snapshot_head got;
 
 	memset(env->buf, 0, RAFT_SNAPSHOT_HEAD_BYTES);
-	SLOT_EXPECT(raft_snapshot_head_decode(&got, env->buf, 0) == -ENODATA);
-	SLOT_EXPECT(raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) == -ENODATA);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, 0) == -ENODATA);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) == -ENODATA);
 	env->buf[0] = 'x';
-	SLOT_EXPECT(raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) ==
-		    -EMEDIUMTYPE);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) ==
+			 -EMEDIUMTYPE);
 	memset(env->buf, 0, RAFT_SNAPSHOT_HEAD_BYTES);
 	env->buf[RAFT_SNAPSHOT_HEAD_COPY] = 'x';
-	SLOT_EXPECT(raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) ==
-		    -EMEDIUMTYPE);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) ==
+			 -EMEDIUMTYPE);
 }
 
-/* With a good checksum: what is said is absurd, or of another version. */
+/*
+ * Encode @s with a valid checksum, and return the result of decoding it.  If @offset is not 0,
+ * first overwrite the 32 bits at @offset with @value.
+ */
 static inline int slot_with(struct slot_env *env, const struct raft_snapshot_head *s,
 			    size_t offset, u32 value)
 {
@@ -136,26 +136,28 @@ static inline int slot_with(struct slot_env *env, const struct raft_snapshot_hea
 	return raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES);
 }
 
+/* A header with an unknown version or an unknown incompatible feature is rejected. */
 static inline void slot_version(struct slot_env *env)
 {
 	struct raft_snapshot_head a = slot_sample();
 
-	SLOT_EXPECT(!slot_with(env, &a, 8, RAFT_SNAPSHOT_HEAD_VERSION));
-	SLOT_EXPECT(slot_with(env, &a, 8, RAFT_SNAPSHOT_HEAD_VERSION + 1) == -EPROTO);
-	SLOT_EXPECT(slot_with(env, &a, 8, 0) == -EPROTO);
-	SLOT_EXPECT(slot_with(env, &a, 16, 1) == -EPROTO);
-	/* What is compatible is. */
-	SLOT_EXPECT(!slot_with(env, &a, 24, 1));
-	SLOT_EXPECT(!slot_with(env, &a, 104, 1));
+	CASE_EXPECT(env, !slot_with(env, &a, 8, RAFT_SNAPSHOT_HEAD_VERSION));
+	CASE_EXPECT(env, slot_with(env, &a, 8, RAFT_SNAPSHOT_HEAD_VERSION + 1) == -EPROTO);
+	CASE_EXPECT(env, slot_with(env, &a, 8, 0) == -EPROTO);
+	CASE_EXPECT(env, slot_with(env, &a, 16, 1) == -EPROTO);
+	/* Unknown compatible features and reserved bytes are ignored. */
+	CASE_EXPECT(env, !slot_with(env, &a, 24, 1));
+	CASE_EXPECT(env, !slot_with(env, &a, 104, 1));
 }
 
 #define SLOT_ABSURD(field, value) do {					\
 	struct raft_snapshot_head _s = slot_sample();				\
 									\
 	_s.field = (value);						\
-	SLOT_EXPECT(slot_with(env, &_s, 0, 0) == -EILSEQ);		\
+	CASE_EXPECT(env, slot_with(env, &_s, 0, 0) == -EILSEQ);		\
 } while (0)
 
+/* A header with a valid checksum is rejected if a field is out of range or inconsistent. */
 static inline void slot_absurd(struct slot_env *env)
 {
 	struct raft_snapshot_head got, a = slot_sample();
@@ -175,15 +177,15 @@ static inline void slot_absurd(struct slot_env *env)
 	SLOT_ABSURD(stored, 5001);
 	SLOT_ABSURD(image, 0);
 	SLOT_ABSURD(image, 5001);
-	/* Shorter than it says. */
+	/* The file is shorter than its header claims. */
 	raft_snapshot_head_encode(&a, env->buf);
-	SLOT_EXPECT(raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES - 1) ==
-		    -EILSEQ);
-	SLOT_EXPECT(raft_snapshot_head_decode(&got, env->buf, RAFT_SNAPSHOT_HEAD_BYTES - 1) ==
-		    -EILSEQ);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES - 1) ==
+			 -EILSEQ);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, RAFT_SNAPSHOT_HEAD_BYTES - 1) ==
+			 -EILSEQ);
 }
 
-/* One copy may be damaged anywhere, both not at the same time. */
+/* Decoding survives a flipped bit in either copy of the header, but not in both. */
 static inline void slot_flipped(struct slot_env *env)
 {
 	struct raft_snapshot_head a = slot_sample(), got;
@@ -194,30 +196,31 @@ static inline void slot_flipped(struct slot_env *env)
 		for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++) {
 			raft_snapshot_head_encode(&a, env->buf);
 			env->buf[i * RAFT_SNAPSHOT_HEAD_COPY + at] ^= 1 << (at & 7);
-			SLOT_EXPECT(!raft_snapshot_head_decode(&got, env->buf,
-							       SLOT_BYTES));
-			SLOT_EXPECT(slot_equal(&got, &a));
+			CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf,
+								    SLOT_BYTES));
+			CASE_EXPECT(env, slot_equal(&got, &a));
 		}
 		raft_snapshot_head_encode(&a, env->buf);
 		env->buf[at] ^= 1 << (at & 7);
 		env->buf[RAFT_SNAPSHOT_HEAD_COPY + at] ^= 1 << (at & 7);
 		err = raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES);
-		SLOT_EXPECT(err == (at < 8 ? -EMEDIUMTYPE : -EILSEQ));
+		CASE_EXPECT(env, err == (at < 8 ? -EMEDIUMTYPE : -EILSEQ));
 	}
 }
 
+/* The snapshot checksum is CRC-32C, and can be computed incrementally. */
 static inline void slot_checksum(struct slot_env *env)
 {
 	u32 crc = raft_snapshot_crc(0, "123456789", 9);
 
-	/* The check value of CRC-32C. */
-	SLOT_EXPECT(crc == 0xe3069283);
-	SLOT_EXPECT(raft_snapshot_crc(raft_snapshot_crc(0, "1234", 4), "56789", 5) ==
-		    crc);
-	SLOT_EXPECT(raft_snapshot_id(1, 2) == 0x100000002ULL);
+	/* This is the standard CRC-32C check value for "123456789". */
+	CASE_EXPECT(env, crc == 0xe3069283);
+	CASE_EXPECT(env, raft_snapshot_crc(raft_snapshot_crc(0, "1234", 4), "56789", 5) ==
+			 crc);
+	CASE_EXPECT(env, raft_snapshot_id(1, 2) == 0x100000002ULL);
 }
 
-/* Read in order, in pieces that overlap, and with one bit of it changed. */
+/* The running checksum tolerates overlapping reads, and detects a flipped bit in any byte. */
 static inline void slot_sum(struct slot_env *env)
 {
 	struct raft_snapshot_sum sum = {};
@@ -228,39 +231,39 @@ static inline void slot_sum(struct slot_env *env)
 		env->buf[i] = (u8)(i * 7);
 	of.id = raft_snapshot_id(raft_snapshot_crc(0, env->buf, 100),
 				 raft_snapshot_crc(0, env->buf, of.total));
-	SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 0, env->buf, 600));
-	SLOT_EXPECT(sum.at == 600);
-	SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 700, env->buf + 700, 300));
-	SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 100, env->buf + 100, 300));
-	SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 600, env->buf, 0));
-	SLOT_EXPECT(sum.at == 600);
-	SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 500, env->buf + 500, 500));
-	SLOT_EXPECT(sum.at == of.total);
+	CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 0, env->buf, 600));
+	CASE_EXPECT(env, sum.at == 600);
+	CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 700, env->buf + 700, 300));
+	CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 100, env->buf + 100, 300));
+	CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 600, env->buf, 0));
+	CASE_EXPECT(env, sum.at == 600);
+	CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 500, env->buf + 500, 500));
+	CASE_EXPECT(env, sum.at == of.total);
 	for (i = 0; i < of.total; i++) {
 		sum = (struct raft_snapshot_sum) {};
 		env->buf[i] ^= 1 << (i & 7);
-		SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 0, env->buf, 999));
-		SLOT_EXPECT(!raft_snapshot_sum_add(&sum, &of, 999, env->buf + 999,
-						   1));
+		CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 0, env->buf, 999));
+		CASE_EXPECT(env, !raft_snapshot_sum_add(&sum, &of, 999, env->buf + 999,
+							1));
 		env->buf[i] ^= 1 << (i & 7);
 	}
 	of.id = 0;
 	sum = (struct raft_snapshot_sum) {};
-	SLOT_EXPECT(raft_snapshot_sum_add(&sum, &of, 0, env->buf, 1000));
+	CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 0, env->buf, 1000));
 }
 
-/* raft_snapshot_crc() of the head of slot_sample(): of tests/golden/slot.hex. */
+/* The checksum of the encoded slot_sample(), whose bytes are in tests/golden/slot.hex. */
 #define SLOT_GOLDEN_CRC	0x50eedac2u
 
 static const struct slot_case slot_cases[] = {
-	{ "what is written is read", slot_round },
-	{ "a torn write of a head", slot_torn },
-	{ "nothing, and something else", slot_foreign },
+	{ "encode and decode", slot_round_trip },
+	{ "a torn header write", slot_torn },
+	{ "an empty file, and foreign data", slot_foreign },
 	{ "another version", slot_version },
-	{ "absurd values", slot_absurd },
+	{ "invalid fields", slot_absurd },
 	{ "every byte flipped", slot_flipped },
-	{ "the checksum of a content", slot_checksum },
-	{ "a content is read in order", slot_sum },
+	{ "the checksum is CRC-32C", slot_checksum },
+	{ "verification while reading", slot_sum },
 };
 
 #endif /* _RAFT_SNAPSHOT_HEAD_CASES_H */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_kunit.c - the snapshots of a group between the threads that have to do with
- * them: those that cut the log, the owner, the worker, a process that takes one.
+ * snapshot_kunit.c - tests races between the threads that handle snapshots: the owner thread, the
+ * snapshot worker, and processes that take a snapshot or compact the log.
  *
- * There is no disk: each case ends before one would be touched.
+ * No case uses a disk.  The worker refuses an incoming snapshot by reporting 0 stored bytes.
  */
 #include <kunit/test.h>
 #include <linux/anon_inodes.h>
@@ -28,7 +28,7 @@ static void no_work(struct work_struct *work)
 {
 }
 
-/* The test is the owner, and the worker when it says so. */
+/* Return a minimal group.  The test acts as its owner thread, and calls the worker itself. */
 static struct raft_group *new_group(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
@@ -61,12 +61,14 @@ static struct raft_group *new_group(struct kunit *test)
 	return g;
 }
 
-/* Linux 7.3 renamed this type.  Kbuild reads the header. */
+/* Linux 7.3 renamed this type.  Kbuild detects which name the kernel's headers use. */
 #ifndef RAFT_HAS_RCU_GP_SEQ
 #define rcu_gp_seq rcu_gp_oldstate
 #endif
 
-/* Each thread that cuts the log waits for readers, also one that raises nothing. */
+/*
+ * raft_snapshots_floor() always waits for RCU readers, and never lowers the first readable index.
+ */
 static void snapshot_floor(struct kunit *test)
 {
 	static const u64 floors[] = { 600, 550, 600, 601 };
@@ -76,7 +78,9 @@ static void snapshot_floor(struct kunit *test)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(floors); i++) {
-		/* The short cookie can miss an expedited grace period. */
+		/*
+		 * Use the _full variant, because the plain one can miss an expedited grace period.
+		 */
 		get_state_synchronize_rcu_full(&reader);
 		raft_snapshots_floor(g->snapshots, floors[i], i % 2);
 		KUNIT_EXPECT_TRUE(test, poll_state_synchronize_rcu_full(&reader));
@@ -85,7 +89,7 @@ static void snapshot_floor(struct kunit *test)
 	}
 }
 
-/* The core hands over the chunk at @offset, for which there is no memory. */
+/* Pass the chunk at @offset from the core to the worker's queue, which drops it. */
 static void lose_chunk(struct raft_group *g, const struct raft_snapshot *of,
 		       u64 offset)
 {
@@ -102,16 +106,16 @@ static void lose_chunk(struct raft_group *g, const struct raft_snapshot *of,
 		.total = of->total,
 		.len = of->total - offset,
 	};
-	/* As many as may wait: there is no room for this one, until they are stored. */
+	/* Pretend that the queue of chunks is full. */
 	s->n_chunks = RAFT_MAX_CHUNKS;
 	raft_snapshot_update(g->priv, up);
 	s->n_chunks = 0;
 }
 
 /*
- * The last chunk of a snapshot is lost while the worker stores the one before, of this
- * snapshot or of an earlier one.  That one is told later, but what counts is the loss:
- * nothing else would make the leader send the chunk again.
+ * The report of a dropped chunk overrides the success report of the chunk stored before it.
+ *
+ * Otherwise the leader would never resend the last chunk of a snapshot.
  */
 static void snapshot_lost_chunk(struct kunit *test)
 {
@@ -138,11 +142,8 @@ static void snapshot_lost_chunk(struct kunit *test)
 	flush_work(&s->work);
 }
 
-/*
- * A process that asks too early is refused, and what comes is not lost by that: the
- * worker waits until it is known whether a snapshot is taken here.
- */
-static void snapshot_asked_too_early(struct kunit *test)
+/* An incoming snapshot is refused only once a local snapshot has really begun. */
+static void snapshot_local_and_incoming(struct kunit *test)
 {
 	static const struct raft_snapshot of = {
 		.index = 9, .term = 2, .id = 7, .total = 400,
@@ -155,7 +156,7 @@ static void snapshot_asked_too_early(struct kunit *test)
 	s->install = true;
 	s->slot[1].head.state = RAFT_SLOT_PARTIAL;
 	s->slot[1].head.of = of;
-	/* What was there is still open, and the log has room. */
+	/* The spare slot is still open and the log has room, so a local snapshot gets -EBUSY. */
 	s->slot[1].opens = 1;
 	g->priv->wal_last.size = SZ_64M;
 	g->priv->wal_last.room = SZ_64M;
@@ -163,14 +164,14 @@ static void snapshot_asked_too_early(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, raft_snapshot_take(g, NULL, false, 5, 0, &bytes), -EBUSY);
 	KUNIT_EXPECT_FALSE(test, s->taking);
 
-	/* As such a process does, until it is refused. */
+	/* Hold the mutex like a process that may yet get -EBUSY.  The worker must wait. */
 	mutex_lock(&s->fill);
 	INIT_WORK(&s->work, raft_snapshot_worker);
 	queue_work(s->wq, &s->work);
 	msleep(100);
 	KUNIT_EXPECT_FALSE(test, s->done.stored);
 	KUNIT_EXPECT_TRUE(test, s->install);
-	/* This one is not: what comes has to wait. */
+	/* Now the local snapshot begins, so the worker refuses the incoming one. */
 	raft_snapshots_progress(s, &of, 0, true);
 	flush_work(&s->work);
 	mutex_unlock(&s->fill);
@@ -180,8 +181,8 @@ static void snapshot_asked_too_early(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, s->taking);
 }
 
-/* The snapshot of the leader comes after a later one was taken here, and the log was cut. */
-static void snapshot_overtaken(struct kunit *test)
+/* An incoming snapshot is refused if the node already has a newer one. */
+static void snapshot_older_refused(struct kunit *test)
 {
 	static const struct raft_snapshot of = {
 		.index = 12, .term = 2, .id = 7, .total = 400,
@@ -201,8 +202,8 @@ static void snapshot_overtaken(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, s->slot[1].content, 0);
 }
 
-/* The leader sends a snapshot again before the core has heard that it was refused. */
-static void snapshot_refusal_waits(struct kunit *test)
+/* A refused snapshot is neither stored nor installed until the core has seen the refusal. */
+static void snapshot_refusal_pending(struct kunit *test)
 {
 	static const struct raft_snapshot of = {
 		.index = 12, .term = 2, .id = 7, .total = 400,
@@ -216,7 +217,7 @@ static void snapshot_refusal_waits(struct kunit *test)
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_EQ(test, s->n_chunks, 0);
 	KUNIT_EXPECT_FALSE(test, s->install);
-	/* The core has gone on to another one, and begins the first anew. */
+	/* A chunk of another snapshot clears the refusal, so the first can be installed again. */
 	lose_chunk(g, &(struct raft_snapshot) { .index = 11, .total = 400 }, 0);
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_TRUE(test, s->install);
@@ -228,7 +229,11 @@ static ssize_t read_canceled(struct kiocb *iocb, struct iov_iter *to)
 	return -ECANCELED;
 }
 
-/* A file system may fail with the errno of a stop.  The core would wait for ever without news. */
+/*
+ * The core is told of a failed installation even if the file system's error is -ECANCELED.
+ *
+ * That errno also means that the group is stopping, in which case no report is needed.
+ */
 static void snapshot_install_canceled(struct kunit *test)
 {
 	static const struct file_operations fops = { .read_iter = read_canceled };
@@ -248,11 +253,11 @@ static void snapshot_install_canceled(struct kunit *test)
 	flush_work(&s->work);
 	KUNIT_EXPECT_TRUE(test, s->done.stored);
 	KUNIT_EXPECT_EQ(test, s->done.bytes, 0ULL);
-	/* The file must be gone before this module is. */
+	/* Release the file now, because its file operations belong to this module. */
 	__fput_sync(slot->file);
 }
 
-/* The image for a witness is damaged, and repaired.  The transfer goes on where it was. */
+/* A transfer to a witness detects a corrupt snapshot, and continues once the file is rewritten. */
 static void snapshot_image_repaired(struct kunit *test)
 {
 	struct raft_snapshots *s = new_group(test)->snapshots;
@@ -289,7 +294,7 @@ static void ask(struct work_struct *work)
 		complete(&a->answered);
 }
 
-/* The status can be asked for while a snapshot waits for a disk that hangs. */
+/* A status query does not block while a snapshot waits for a hung disk. */
 static void snapshot_disk_hangs(struct kunit *test)
 {
 	struct asking *a = kunit_kzalloc(test, sizeof(*a), GFP_KERNEL);
@@ -311,9 +316,9 @@ static void snapshot_disk_hangs(struct kunit *test)
 static struct kunit_case snapshot_cases[] = {
 	KUNIT_CASE(snapshot_floor),
 	KUNIT_CASE(snapshot_lost_chunk),
-	KUNIT_CASE(snapshot_asked_too_early),
-	KUNIT_CASE(snapshot_overtaken),
-	KUNIT_CASE(snapshot_refusal_waits),
+	KUNIT_CASE(snapshot_local_and_incoming),
+	KUNIT_CASE(snapshot_older_refused),
+	KUNIT_CASE(snapshot_refusal_pending),
 	KUNIT_CASE(snapshot_install_canceled),
 	KUNIT_CASE(snapshot_image_repaired),
 	KUNIT_CASE(snapshot_disk_hangs),

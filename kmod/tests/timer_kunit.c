@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * timer_kunit.c - a deadline that moves: when the owner is woken for it, and what
- * counts as late.  No case asks for a machine that is quick.
+ * timer_kunit.c - tests the timer that wakes the owner thread at a changing deadline.
+ *
+ * The cases also pass on a slow machine.
  */
 #include <kunit/test.h>
 #include <linux/delay.h>
@@ -15,7 +16,7 @@
 #define MS	((u64)NSEC_PER_MSEC)
 #define FAR	(1000 * (u64)NSEC_PER_SEC)
 
-/* A group of which there is only what a timer needs; the test is its owner. */
+/* Return a group with only the fields that a timer needs.  The test acts as its owner thread. */
 static struct raft_group_priv *make_group(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
@@ -36,7 +37,7 @@ static bool woken(struct raft_group_priv *p)
 	return test_bit(0, &p->wakeup.ready);
 }
 
-/* Before it can fire for the first one, however slow the machine is. */
+/* Set two deadlines with interrupts off, so that the timer cannot fire between them. */
 static void arm_both(struct raft_group_priv *p, u64 first, u64 then)
 {
 	local_irq_disable();
@@ -54,7 +55,7 @@ static void await(struct kunit *test, struct raft_group_priv *p)
 	KUNIT_EXPECT_TRUE(test, woken(p));
 }
 
-/* Nothing is set anew for it; whoever waited for the first one is not woken. */
+/* A postponed timer wakes the owner only at the new deadline, and measures lateness from there. */
 static void raft_timer_test_later(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
@@ -73,6 +74,7 @@ static void raft_timer_test_later(struct kunit *test)
 	raft_timer_stop(&p->timer);
 }
 
+/* An earlier deadline reprograms the hrtimer, but a later one does not. */
 static void raft_timer_test_earlier(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
@@ -91,8 +93,8 @@ static void raft_timer_test_earlier(struct kunit *test)
 	raft_timer_stop(&p->timer);
 }
 
-/* It fires for a deadline that is no more: nobody is late, nobody is woken. */
-static void raft_timer_test_never(struct kunit *test)
+/* A canceled deadline does not wake the owner thread, although the hrtimer still fires. */
+static void raft_timer_test_canceled(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
 	int i;
@@ -108,7 +110,7 @@ static void raft_timer_test_never(struct kunit *test)
 	raft_timer_stop(&p->timer);
 }
 
-/* For a deadline that has passed it fires once, however often it is asked for. */
+/* Setting a deadline that has already fired does not wake the owner thread again. */
 static void raft_timer_test_once(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
@@ -124,7 +126,7 @@ static void raft_timer_test_once(struct kunit *test)
 	raft_timer_stop(&p->timer);
 }
 
-/* Stopped before and while it goes on to a later deadline. */
+/* Stopping the timer works even while its callback rearms it for a later deadline. */
 static void raft_timer_test_stop(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
@@ -142,7 +144,7 @@ static void raft_timer_test_stop(struct kunit *test)
 static struct kunit_case raft_timer_cases[] = {
 	KUNIT_CASE(raft_timer_test_later),
 	KUNIT_CASE(raft_timer_test_earlier),
-	KUNIT_CASE(raft_timer_test_never),
+	KUNIT_CASE(raft_timer_test_canceled),
 	KUNIT_CASE(raft_timer_test_once),
 	KUNIT_CASE(raft_timer_test_stop),
 	{}

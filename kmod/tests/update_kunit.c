@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * update_kunit.c - what callers and other threads learn from the update of one step.
+ * update_kunit.c - tests how the output of one core step becomes visible to other threads.
  */
 #include <kunit/test.h>
 
@@ -12,7 +12,7 @@
 #define TERM		7
 #define LEASE_NS	(3600 * NSEC_PER_SEC)
 
-/* A leader with a long lease and an armed fence, whose timer does not run. */
+/* Return a leader with a long lease.  Its fence is armed, but the fence's timer does not run. */
 static struct raft_group_priv *new_leader(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
@@ -37,7 +37,7 @@ static struct raft_group_priv *new_leader(struct kunit *test)
 	return p;
 }
 
-/* Does the lease outlive a message of this type? */
+/* Return whether a leader still has its published lease after it sends a message of @type. */
 static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -46,7 +46,7 @@ static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 
 	KUNIT_ASSERT_NOT_NULL(test, up);
 	up->n_msgs = 1;
-	/* A lazy message needs no socket. */
+	/* Mark the message as lazy: it is then only queued, so the test needs no socket. */
 	up->msgs[0] = (struct raft_msg) { .type = type, .flags = flags, .to = 2, .lazy = true };
 	raft_update_execute(p, up);
 	kept = p->g->pub.st.lease_until;
@@ -54,14 +54,14 @@ static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 	return kept;
 }
 
-/* The target may be elected before the pass ends. */
+/* Sending TimeoutNow ends the published lease at once, because the target may win immediately. */
 static void raft_update_test_hand_over(struct kunit *test)
 {
 	KUNIT_EXPECT_TRUE(test, keeps_lease(test, RAFT_MSG_HEARTBEAT, 0));
 	KUNIT_EXPECT_FALSE(test, keeps_lease(test, RAFT_MSG_TIMEOUT_NOW, 0));
 }
 
-/* A leader can step down and vote in one pass. */
+/* Granting a vote ends the published lease at once, but rejecting a vote request does not. */
 static void raft_update_test_vote(struct kunit *test)
 {
 	KUNIT_EXPECT_TRUE(test, keeps_lease(test, RAFT_MSG_VOTE_RESP, RAFT_MSG_REJECT));
@@ -84,7 +84,7 @@ static void add_core(struct kunit *test, struct raft_group_priv *p)
 	KUNIT_ASSERT_EQ(test, raft_init(p->core, &cfg, 0, 0, table, 4), 0);
 }
 
-/* A whole joint change fits into one pass.  After it the new voters can elect one of them. */
+/* A sole voter's unlimited lease ends as soon as the configuration gains a second voter. */
 static void raft_update_test_second_voter(struct kunit *test)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -100,11 +100,11 @@ static void raft_update_test_second_voter(struct kunit *test)
 	KUNIT_EXPECT_LE(test, p->g->fence.until, raft_clock_ns());
 }
 
-/* The step that takes a read may also append the entry that removes this node. */
+/* A read fails with -ENOTCONN if the step that accepts it also removes this node from the group. */
 static void raft_update_test_read_lost(struct kunit *test)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
-	/* A reader begins with its waiter, and only read_index.c knows the rest. */
+	/* Allocate extra space, because read_index.c embeds the waiter in a private struct. */
 	struct raft_waiter *w = kunit_kzalloc(test, 2 * sizeof(*w), GFP_KERNEL);
 	struct raft_requests *rq = &new_leader(test)->requests;
 
@@ -116,7 +116,7 @@ static void raft_update_test_read_lost(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->result, -ENOTCONN);
 }
 
-/* The step that refuses a proposal may apply all others.  Then poll() must tell of room. */
+/* A refused proposal does not mark the queue as full if the same step applies earlier proposals. */
 static void raft_update_test_room(struct kunit *test)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -132,7 +132,11 @@ static void raft_update_test_room(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, rq->full);
 }
 
-/* The first commands of a batch may be applied.  Its caller must be able to read them. */
+/*
+ * When a node fails, its proposals are canceled only after its state has been published.
+ *
+ * Part of a batch may have been applied, and the caller must be able to read those commands.
+ */
 static void raft_update_test_failed(struct kunit *test)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -147,13 +151,14 @@ static void raft_update_test_failed(struct kunit *test)
 	up->flags = RAFT_UP_FAILED;
 	raft_propose_taken(rq, up);
 	KUNIT_EXPECT_FALSE(test, completion_done(&w->done));
-	/* The owner publishes, and then answers. */
+	/* The dirty flag makes the owner thread publish the state before it answers callers. */
 	KUNIT_EXPECT_TRUE(test, rq->dirty);
 	raft_requests_answer(rq);
 	KUNIT_EXPECT_TRUE(test, completion_done(&w->done));
 	KUNIT_EXPECT_EQ(test, w->result, -ECANCELED);
 }
 
+/* The self-check logs a broken invariant once, and does not stop the node. */
 static void raft_update_test_self_check(struct kunit *test)
 {
 	struct raft_group_priv *p = new_leader(test);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * wal_cases.h - cases about the write-ahead log on a real file.
+ * wal_cases.h - tests the write-ahead log (WAL) on a real file.
  *
- * Owns the owner's side of a log: cores that hold entries, and what was reported.
- * The includer supplies a blank file and a judge.
+ * Each case acts as the owner thread: it submits batches of entries from a core, and collects the
+ * WAL's completion reports.  wal_kunit.c supplies the file.
  */
 #ifndef _RAFT_WAL_CASES_H
 #define _RAFT_WAL_CASES_H
@@ -18,40 +18,38 @@
 #include "format/disk.h"
 #include "lib/payload.h"
 #include "wal/internal.h"
+#include "expect.h"
 
-#define WAL_CASE_SIZE	(4 << 20)	/* bytes of the file */
-#define WAL_CASE_MAX	4096		/* entries */
-#define WAL_CASE_LARGE	61440		/* bytes of a command: some fill the file */
+#define WAL_CASE_SIZE	(4 << 20)	/* size of the log file, in bytes */
+#define WAL_CASE_MAX	4096		/* maximum number of entries in a core */
+#define WAL_CASE_LARGE	61440		/* a command size; about 67 of these fill the file */
 #define WAL_GROUP	0x77ULL
 #define WAL_NODE	2
 #define WAL_WAIT_MS	60000
 
 /**
- * struct wal_env - one run of one case
- * @expect: judges a condition; need not return if it does not hold
- * @ctx: for @expect
- * @file: at least WAL_CASE_SIZE bytes, zero
+ * struct wal_env - the state of one case
+ * @ctx: identifies the running test for CASE_EXPECT()
+ * @file: a blank file of at least WAL_CASE_SIZE bytes
  * @wal: the open log, or NULL
- * @boot: what the last open found
- * @cores: hold the entries that are submitted
- * @n_cores: their number
- * @tables: their extent tables
- * @seq: last batch submitted
- * @loaded: entries loaded by the last open
- * @first: index of the first of them
- * @lock: protects what follows
- * @done_seq: last batch reported
- * @done_index: last entry in it
- * @done_term: its term
- * @reports: calls of done()
- * @errors: those with an error
- * @error: the last error
- * @order_bad: a report went back
- * @wake: a report came
+ * @boot: the state that the last open recovered
+ * @cores: the cores that hold the entries to submit
+ * @n_cores: number of @cores in use
+ * @tables: the extent table of each core
+ * @seq: sequence number of the last batch submitted
+ * @loaded: number of entries that the last open loaded
+ * @first: index of the first loaded entry
+ * @lock: protects the fields below
+ * @done_seq: sequence number of the last batch reported as durable
+ * @done_index: index of that batch's last entry, or 0
+ * @done_term: term of that entry
+ * @reports: number of completion reports
+ * @errors: number of reports with an error
+ * @error: the last error reported
+ * @order_bad: a success was reported out of order, or after an error
+ * @wake: completed on each report
  */
 struct wal_env {
-	void (*expect)(struct wal_env *env, bool ok, const char *what,
-		       int line);
 	void *ctx;
 	struct file *file;
 
@@ -64,7 +62,7 @@ struct wal_env {
 	u64 loaded;
 	u64 first;
 
-	spinlock_t lock;	/* protects what follows */
+	spinlock_t lock;	/* protects the fields below */
 	u64 done_seq;
 	u64 done_index;
 	u64 done_term;
@@ -79,8 +77,6 @@ struct wal_case {
 	const char *name;
 	void (*run)(struct wal_env *env);
 };
-
-#define WAL_EXPECT(env, cond) ((env)->expect(env, cond, #cond, __LINE__))
 
 static u8 wal_byte(u64 index, u64 term, u32 i)
 {
@@ -100,31 +96,31 @@ static int wal_case_load(void *ctx, u64 index, const struct raft_entry *e,
 
 	if (!env->loaded++)
 		env->first = e->serial;
-	WAL_EXPECT(env, e->serial == env->first + env->loaded - 1);
-	WAL_EXPECT(env, index == e->serial);
+	CASE_EXPECT(env, e->serial == env->first + env->loaded - 1);
+	CASE_EXPECT(env, index == e->serial);
 	for (i = 0; i < e->len; i++)
 		if (data[i] != wal_byte(e->serial, e->term, i))
 			break;
-	WAL_EXPECT(env, i == e->len);
+	CASE_EXPECT(env, i == e->len);
 	return 0;
 }
 
-/* All that recovery found. */
+/* Read and verify all entries that recovery found. */
 static void wal_case_load_all(struct wal_env *env)
 {
 	struct raft_wal_reader *rd = raft_wal_reader_new();
 	u64 n = env->boot.last_index - env->boot.base, done;
 	int got = 1;
 
-	WAL_EXPECT(env, rd);
+	CASE_EXPECT(env, rd);
 	raft_wal_hold(env->wal);
 	for (done = 0; done < n && got > 0; done += got)
 		got = raft_wal_read(env->wal, rd, env->boot.base + 1 + done, INT_MAX,
 				    U32_MAX, wal_case_load, env);
 	raft_wal_release(env->wal);
 	raft_wal_reader_free(rd);
-	WAL_EXPECT(env, env->loaded == n);
-	WAL_EXPECT(env, !n || env->first == env->boot.base + 1);
+	CASE_EXPECT(env, env->loaded == n);
+	CASE_EXPECT(env, !n || env->first == env->boot.base + 1);
 }
 
 static void wal_case_done(void *ctx, u64 seq, u64 index, u64 term, int error)
@@ -188,7 +184,10 @@ static void wal_core_free(struct raft_extent *c)
 	kfree(c);
 }
 
-/* A core whose log is @n entries of term @t1, from @change on of term @t2. */
+/*
+ * Return a core with @n entries, which have term @t1 before index @change and @t2 from there on.
+ * Each command has @len bytes, or a varying size if @len is 0.
+ */
 static struct raft *wal_case_core(struct wal_env *env, u64 n, u64 t1,
 				  u64 change, u64 t2, u32 len)
 {
@@ -204,11 +203,11 @@ static struct raft *wal_case_core(struct wal_env *env, u64 n, u64 t1,
 	struct raft *r;
 	u64 i;
 
-	WAL_EXPECT(env, k < ARRAY_SIZE(env->cores));
+	CASE_EXPECT(env, k < ARRAY_SIZE(env->cores));
 	r = kzalloc(raft_size(), GFP_KERNEL);
 	env->cores[k] = r;
-	WAL_EXPECT(env, r && !raft_init(r, &cfg, 0, 0, env->tables[k],
-					ARRAY_SIZE(env->tables[k])));
+	CASE_EXPECT(env, r && !raft_init(r, &cfg, 0, 0, env->tables[k],
+					 ARRAY_SIZE(env->tables[k])));
 	for (i = 1; i <= n; i++) {
 		struct raft_entry e = {
 			.term = i < change ? t1 : t2,
@@ -225,12 +224,12 @@ static struct raft *wal_case_core(struct wal_env *env, u64 n, u64 t1,
 			raft_extent_refill(r, kzalloc(raft_extent_size(), GFP_KERNEL));
 		if (e.len) {
 			p = raft_payload_alloc(e.len, GFP_KERNEL);
-			WAL_EXPECT(env, p);
+			CASE_EXPECT(env, p);
 			for (b = 0; b < e.len; b++)
 				p->data[b] = wal_byte(i, e.term, b);
 		}
 		e.payload = p;
-		WAL_EXPECT(env, !raft_log_load(r, &e));
+		CASE_EXPECT(env, !raft_log_load(r, &e));
 		if (p)
 			raft_payload_put(p);
 	}
@@ -256,7 +255,7 @@ static void wal_case_submit(struct wal_env *env, const struct raft *core,
 	raft_wal_submit(env->wal, core, &b);
 }
 
-static void wal_case_cut(struct wal_env *env, u64 base, u64 term)
+static void wal_case_compact(struct wal_env *env, u64 base, u64 term)
 {
 	struct raft_persist b = {
 		.seq = ++env->seq,
@@ -268,7 +267,7 @@ static void wal_case_cut(struct wal_env *env, u64 base, u64 term)
 	raft_wal_submit(env->wal, NULL, &b);
 }
 
-/* Wait until all that was submitted is reported. */
+/* Wait until all submitted batches are durable or one has failed.  Return false on a timeout. */
 static bool wal_case_wait(struct wal_env *env)
 {
 	unsigned long end = jiffies + msecs_to_jiffies(WAL_WAIT_MS);
@@ -299,6 +298,7 @@ static void wal_env_exit(struct wal_env *env)
 
 /* --- the cases ---------------------------------------------------------- */
 
+/* A log can be opened only once at a time, and only with its own node id and group id. */
 static void wal_open_twice(struct wal_env *env)
 {
 	struct raft_wal_params params = {
@@ -307,86 +307,87 @@ static void wal_open_twice(struct wal_env *env)
 	struct raft_wal_boot boot;
 	struct raft_wal *other;
 
-	WAL_EXPECT(env, wal_case_open(env, false) == -EMEDIUMTYPE);
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
-	WAL_EXPECT(env, env->boot.fresh && env->boot.incarnation == 5000);
-	WAL_EXPECT(env, raft_wal_open(&other, env->file, &params, &wal_case_ops,
-				      env, &boot) == -EBUSY);
+	CASE_EXPECT(env, wal_case_open(env, false) == -EMEDIUMTYPE);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, env->boot.fresh && env->boot.incarnation == 5000);
+	CASE_EXPECT(env, raft_wal_open(&other, env->file, &params, &wal_case_ops,
+				       env, &boot) == -EBUSY);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
-	WAL_EXPECT(env, !env->boot.fresh && env->boot.incarnation == 5001);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, !env->boot.fresh && env->boot.incarnation == 5001);
 	wal_case_close(env);
 	params.node_id++;
-	WAL_EXPECT(env, raft_wal_open(&other, env->file, &params, &wal_case_ops,
-				      env, &boot) == -ESTALE);
+	CASE_EXPECT(env, raft_wal_open(&other, env->file, &params, &wal_case_ops,
+				       env, &boot) == -ESTALE);
 	params.node_id--;
 	params.group_id++;
-	WAL_EXPECT(env, raft_wal_open(&other, env->file, &params, &wal_case_ops,
-				      env, &boot) == -ESTALE);
+	CASE_EXPECT(env, raft_wal_open(&other, env->file, &params, &wal_case_ops,
+				       env, &boot) == -ESTALE);
 }
 
+/* A file that is read-only or opened with O_APPEND is refused as a log. */
 static void wal_open_refused(struct wal_env *env)
 {
 	env->file->f_flags |= O_APPEND;
-	WAL_EXPECT(env, wal_case_open(env, true) == -EINVAL);
+	CASE_EXPECT(env, wal_case_open(env, true) == -EINVAL);
 	env->file->f_flags &= ~O_APPEND;
 	env->file->f_mode &= ~FMODE_WRITE;
-	WAL_EXPECT(env, wal_case_open(env, true) == -EINVAL);
+	CASE_EXPECT(env, wal_case_open(env, true) == -EINVAL);
 	env->file->f_mode |= FMODE_WRITE;
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 }
 
-/* Many small batches: reported in order, grouped, read back. */
+/* Many small batches complete in order, and are all there after the log is reopened. */
 static void wal_append(struct wal_env *env)
 {
 	struct raft_wal_stat st;
 	struct raft *core = wal_case_core(env, 500, 3, 501, 3, 0);
 	u64 i;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	for (i = 1; i <= 500; i++)
 		wal_case_submit(env, core, 0, i, i, 3);
-	WAL_EXPECT(env, wal_case_wait(env));
-	WAL_EXPECT(env, !env->errors && !env->order_bad);
-	WAL_EXPECT(env, env->done_index == 500 && env->done_term == 3);
+	CASE_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, !env->errors && !env->order_bad);
+	CASE_EXPECT(env, env->done_index == 500 && env->done_term == 3);
 	raft_wal_stat(env->wal, &st);
-	WAL_EXPECT(env, st.writes < 1010 && !st.error);
+	CASE_EXPECT(env, st.writes < 1010 && !st.error);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->loaded == 500 && env->boot.last_index == 500);
-	WAL_EXPECT(env, env->boot.hs.term == 3 && env->boot.hs.vote == 1);
-	WAL_EXPECT(env, !env->boot.torn);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->loaded == 500 && env->boot.last_index == 500);
+	CASE_EXPECT(env, env->boot.hs.term == 3 && env->boot.hs.vote == 1);
+	CASE_EXPECT(env, !env->boot.torn);
 }
 
-/* One batch larger than a write: one report, after all of it. */
+/* A batch that needs several writes gets a single completion report. */
 static void wal_large(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 40, 1, 41, 1, WAL_CASE_LARGE);
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, core, 0, 1, 40, 1);
-	WAL_EXPECT(env, wal_case_wait(env));
-	WAL_EXPECT(env, env->reports == 1 && env->done_index == 40);
+	CASE_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, env->reports == 1 && env->done_index == 40);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->loaded == 40);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->loaded == 40);
 }
 
-/* The largest commands: each is a write of its own. */
+/* Commands of the maximum size take one write each, and are read back intact. */
 static void wal_largest(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 3, 1, 4, 1, RAFT_MAX_COMMAND);
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, core, 0, 1, 3, 1);
-	WAL_EXPECT(env, wal_case_wait(env) && !env->errors);
-	WAL_EXPECT(env, env->reports == 1 && env->done_index == 3);
+	CASE_EXPECT(env, wal_case_wait(env) && !env->errors);
+	CASE_EXPECT(env, env->reports == 1 && env->done_index == 3);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->loaded == 3);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->loaded == 3);
 }
 
-/* Truncations, one while the entries that it drops are still queued. */
+/* Truncation replaces entries, whether they are already on disk or still queued. */
 static void wal_truncate(struct wal_env *env)
 {
 	struct raft *a = wal_case_core(env, 100, 1, 101, 1, 0);
@@ -394,81 +395,82 @@ static void wal_truncate(struct wal_env *env)
 	struct raft *c = wal_case_core(env, 57, 1, 50, 2, 0);
 	struct raft *d = wal_case_core(env, 80, 4, 81, 4, 0);
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, a, 0, 1, 100, 1);
 	wal_case_submit(env, b, 50, 50, 60, 2);
-	WAL_EXPECT(env, wal_case_wait(env));
-	WAL_EXPECT(env, env->done_index == 60 && env->done_term == 2);
+	CASE_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, env->done_index == 60 && env->done_term == 2);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 60);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 60);
 	wal_case_submit(env, c, 55, 55, 57, 3);
-	WAL_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, wal_case_wait(env));
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 57);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 57);
 	wal_case_submit(env, d, 1, 1, 80, 4);
-	WAL_EXPECT(env, wal_case_wait(env) && !env->order_bad);
+	CASE_EXPECT(env, wal_case_wait(env) && !env->order_bad);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 80);
-	WAL_EXPECT(env, env->boot.hs.term == 4);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 80);
+	CASE_EXPECT(env, env->boot.hs.term == 4);
 }
 
-/* A batch with a hard state only; the reports of two batches with index 0. */
+/* A batch without entries stores its hard state, and its completion reports index 0. */
 static void wal_state_only(struct wal_env *env)
 {
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, NULL, 0, 0, 0, 7);
-	WAL_EXPECT(env, wal_case_wait(env) && env->done_index == 0);
+	CASE_EXPECT(env, wal_case_wait(env) && env->done_index == 0);
 	wal_case_submit(env, NULL, 0, 0, 0, 8);
 	wal_case_submit(env, NULL, 0, 0, 0, 9);
-	WAL_EXPECT(env, wal_case_wait(env) && env->done_index == 0);
+	CASE_EXPECT(env, wal_case_wait(env) && env->done_index == 0);
 	wal_case_close(env);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->boot.hs.term == 9 && env->boot.last_index == 0);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->boot.hs.term == 9 && env->boot.last_index == 0);
 }
 
 #ifdef RAFT_FAULTS
+/* A write error is reported once, and no later batch is written. */
 static void wal_error_once(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 20, 1, 21, 1, 0);
 	u64 i;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, core, 0, 1, 10, 1);
-	WAL_EXPECT(env, wal_case_wait(env));
-	WAL_EXPECT(env, raft_wal_fault(env->wal, "error", 0) == 0);
+	CASE_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, raft_wal_fault(env->wal, "error", 0) == 0);
 	for (i = 11; i <= 20; i++)
 		wal_case_submit(env, core, 0, i, i, 1);
-	WAL_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, wal_case_wait(env));
 	wal_case_close(env);
-	WAL_EXPECT(env, env->errors == 1 && env->error == -EIO);
-	WAL_EXPECT(env, !env->order_bad && env->done_index == 10);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 10);
+	CASE_EXPECT(env, env->errors == 1 && env->error == -EIO);
+	CASE_EXPECT(env, !env->order_bad && env->done_index == 10);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0 && env->loaded == 10);
 }
 
-/* The flush fails behind a write that arrived: nothing of it was ever durable. */
+/* After a failed flush, the WAL reports no more entries as durable, and stops writing. */
 static void wal_sync_error(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 30, 1, 31, 1, 0);
 	u64 i;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, core, 0, 1, 10, 1);
-	WAL_EXPECT(env, wal_case_wait(env));
-	WAL_EXPECT(env, raft_wal_fault(env->wal, "sync", 0) == 0);
+	CASE_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, raft_wal_fault(env->wal, "sync", 0) == 0);
 	for (i = 11; i <= 20; i++)
 		wal_case_submit(env, core, 0, i, i, 1);
-	WAL_EXPECT(env, wal_case_wait(env));
-	/* The next flush would succeed, and is not asked. */
+	CASE_EXPECT(env, wal_case_wait(env));
+	/* Repair the disk.  The WAL must not retry, although a flush would now succeed. */
 	raft_wal_fault(env->wal, "ok", 0);
 	for (; i <= 30; i++)
 		wal_case_submit(env, core, 0, i, i, 1);
 	wal_case_close(env);
-	WAL_EXPECT(env, env->errors == 1 && env->error == -EIO);
-	WAL_EXPECT(env, !env->order_bad && env->done_index == 10);
-	/* What arrived is there, or not; what came later was not written. */
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->loaded >= 10 && env->loaded <= 20);
-	WAL_EXPECT(env, !env->boot.hs.reach);
+	CASE_EXPECT(env, env->errors == 1 && env->error == -EIO);
+	CASE_EXPECT(env, !env->order_bad && env->done_index == 10);
+	/* Entries 11 to 20 may have reached the disk, but the later ones were never written. */
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->loaded >= 10 && env->loaded <= 20);
+	CASE_EXPECT(env, !env->boot.hs.reach);
 }
 
 static u64 wal_case_writes(struct wal_env *env)
@@ -491,122 +493,125 @@ static void wal_case_append(struct wal_env *env, const struct raft *core, u64 in
 	raft_wal_submit(env->wal, core, &b);
 }
 
-/* The log ends with a crash and damage at record @index, the last one. */
-static int wal_case_decay(struct wal_env *env, u64 index)
+/* Corrupt record @index, crash, and reopen the log. */
+static int wal_case_corrupt_and_crash(struct wal_env *env, u64 index)
 {
 	int err = raft_wal_fault(env->wal, "corrupt", index);
 
 	raft_wal_crash(env->wal, false);
 	env->wal = NULL;
-	WAL_EXPECT(env, err == 0);
+	CASE_EXPECT(env, err == 0);
 	return wal_case_open(env, false);
 }
 
-/* Quiet, or every second, a hard state says how far the log is durable. */
-static void wal_noted(struct wal_env *env)
+/* The WAL stores its durable index once a second, so recovery can tell damage from a torn write. */
+static void wal_durable_index(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 600, 1, 601, 1, 300);
 	unsigned long begin, end = jiffies + msecs_to_jiffies(WAL_WAIT_MS);
 	u64 i, writes;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_append(env, core, 1);
 	wal_case_append(env, core, 2);
-	WAL_EXPECT(env, wal_case_wait(env));
-	/* Before that, damage in the last write looks like a torn one. */
+	CASE_EXPECT(env, wal_case_wait(env));
+	/* Until the durable index is stored, damage in the last write looks like a torn write. */
 	raft_wal_fault(env->wal, "stall", 0);
-	WAL_EXPECT(env, wal_case_decay(env, 2) == 0);
-	WAL_EXPECT(env, env->loaded < 2 && env->boot.torn && !env->boot.hs.reach);
+	CASE_EXPECT(env, wal_case_corrupt_and_crash(env, 2) == 0);
+	CASE_EXPECT(env, env->loaded < 2 && env->boot.torn && !env->boot.hs.reach);
 	for (i = env->loaded + 1; i <= 10; i++)
 		wal_case_append(env, core, i);
-	WAL_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, wal_case_wait(env));
 	writes = wal_case_writes(env);
 	while (wal_case_writes(env) == writes && time_before(jiffies, end))
 		msleep(20);
-	/* Once, and then it is quiet. */
+	/* An idle log stores its durable index only once. */
 	msleep(2 * RAFT_WAL_NOTE_MS + 200);
-	WAL_EXPECT(env, wal_case_writes(env) == writes + 1);
-	WAL_EXPECT(env, wal_case_decay(env, 10) == 0);
-	WAL_EXPECT(env, env->loaded == 9 && !env->boot.torn);
-	WAL_EXPECT(env, env->boot.hs.reach == 10);
-	/* One write for each entry, and one more a second. */
+	CASE_EXPECT(env, wal_case_writes(env) == writes + 1);
+	CASE_EXPECT(env, wal_case_corrupt_and_crash(env, 10) == 0);
+	CASE_EXPECT(env, env->loaded == 9 && !env->boot.torn);
+	CASE_EXPECT(env, env->boot.hs.reach == 10);
+	/* Under load, storing the durable index costs at most one extra write per second. */
 	writes = wal_case_writes(env);
 	begin = jiffies;
 	end = begin + msecs_to_jiffies(3 * RAFT_WAL_NOTE_MS + 200);
 	for (i = 10; i <= 600 && time_before(jiffies, end); i++) {
 		wal_case_append(env, core, i);
-		WAL_EXPECT(env, wal_case_wait(env));
+		CASE_EXPECT(env, wal_case_wait(env));
 		msleep(20);
 	}
 	writes = wal_case_writes(env) - writes - (i - 10);
-	WAL_EXPECT(env, writes >= 1 &&
-		   writes <= jiffies_to_msecs(jiffies - begin) / RAFT_WAL_NOTE_MS + 1);
+	CASE_EXPECT(env, writes >= 1 &&
+		    writes <= jiffies_to_msecs(jiffies - begin) / RAFT_WAL_NOTE_MS + 1);
 }
 
-/* A stalled disk holds nobody up who only submits. */
+/* Submitting never blocks on a stalled disk, and the queued batches then share their writes. */
 static void wal_stall(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 1000, 1, 1001, 1, 0);
 	u64 i, t = ktime_get_ns();
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	raft_wal_fault(env->wal, "stall", 0);
 	for (i = 1; i <= 1000; i++)
 		wal_case_submit(env, core, 0, i, i, 1);
-	WAL_EXPECT(env, env->reports == 0);
+	CASE_EXPECT(env, env->reports == 0);
 	raft_wal_fault(env->wal, "stall", 300 * NSEC_PER_MSEC);
 	raft_wal_fault(env->wal, "ok", 0);
-	WAL_EXPECT(env, wal_case_wait(env) && env->done_index == 1000);
+	CASE_EXPECT(env, wal_case_wait(env) && env->done_index == 1000);
 	raft_wal_fault(env->wal, "stall", 300 * NSEC_PER_MSEC);
 	t = ktime_get_ns();
 	wal_case_submit(env, NULL, 0, 0, 0, 2);
-	WAL_EXPECT(env, wal_case_wait(env));
-	WAL_EXPECT(env, ktime_get_ns() - t >= 250 * NSEC_PER_MSEC);
+	CASE_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, ktime_get_ns() - t >= 250 * NSEC_PER_MSEC);
 }
 
+/*
+ * After a crash with a torn write, recovery finds a prefix of the entries and a valid hard state.
+ */
 static void wal_crash_torn(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 60, 1, 61, 1, 500);
 	u32 reports;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	wal_case_submit(env, core, 0, 1, 10, 1);
-	WAL_EXPECT(env, wal_case_wait(env));
+	CASE_EXPECT(env, wal_case_wait(env));
 	raft_wal_fault(env->wal, "stall", 0);
 	wal_case_submit(env, core, 0, 11, 60, 2);
 	reports = env->reports;
 	raft_wal_crash(env->wal, true);
 	env->wal = NULL;
-	WAL_EXPECT(env, env->reports == reports);
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->boot.torn);
-	WAL_EXPECT(env, env->loaded > 20 && env->loaded < 60);
-	/* The hard state was durable before the records. */
-	WAL_EXPECT(env, env->boot.hs.term == 2);
-	/* A torn hard state is the old or the new one. */
+	CASE_EXPECT(env, env->reports == reports);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->boot.torn);
+	CASE_EXPECT(env, env->loaded > 20 && env->loaded < 60);
+	/* The batch's hard state was written before its records, so it survived. */
+	CASE_EXPECT(env, env->boot.hs.term == 2);
+	/* After a torn hard state write, recovery finds either the old or the new term. */
 	raft_wal_fault(env->wal, "stall", 0);
 	wal_case_submit(env, NULL, 0, 0, 0, 5);
 	raft_wal_crash(env->wal, true);
 	env->wal = NULL;
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->boot.hs.term == 2 || env->boot.hs.term == 5);
-	/* Dropped without a trace. */
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->boot.hs.term == 2 || env->boot.hs.term == 5);
+	/* A write that never started leaves no sign of a torn write. */
 	raft_wal_fault(env->wal, "stall", 0);
 	wal_case_submit(env, NULL, 0, 0, 0, 6);
 	raft_wal_crash(env->wal, false);
 	env->wal = NULL;
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->boot.hs.term < 6 && !env->boot.torn);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->boot.hs.term < 6 && !env->boot.torn);
 }
 
-/* Whatever is in flight: all that was reported is there, nothing is invented. */
+/* A crash with writes in flight loses no entry that was reported as durable. */
 static void wal_crash_busy(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 300, 1, 301, 1, 0);
 	u64 i, first = 1, done;
 	u32 round;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	for (round = 0; round < 10; round++) {
 		for (i = first; i < first + 25; i++)
 			wal_case_submit(env, core, 0, i, i, 1);
@@ -615,41 +620,42 @@ static void wal_crash_busy(struct wal_env *env)
 		raft_wal_crash(env->wal, round & 2);
 		env->wal = NULL;
 		done = env->done_index;
-		WAL_EXPECT(env, wal_case_open(env, false) == 0);
-		WAL_EXPECT(env, env->loaded >= done && env->loaded < i);
+		CASE_EXPECT(env, wal_case_open(env, false) == 0);
+		CASE_EXPECT(env, env->loaded >= done && env->loaded < i);
 		first = env->loaded + 1;
 	}
 }
 
+/* A log with a corrupt record or hard state opens with its valid prefix, and records the loss. */
 static void wal_corrupt(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 30, 1, 31, 1, 0);
 	u64 i;
 
-	WAL_EXPECT(env, wal_case_open(env, true) == 0);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	for (i = 1; i <= 30; i++) {
 		wal_case_submit(env, core, 0, i, i, 1);
-		WAL_EXPECT(env, wal_case_wait(env));
+		CASE_EXPECT(env, wal_case_wait(env));
 	}
-	WAL_EXPECT(env, raft_wal_fault(env->wal, "corrupt", 31) == -ENOENT);
-	WAL_EXPECT(env, raft_wal_fault(env->wal, "corrupt", 12) == 0);
+	CASE_EXPECT(env, raft_wal_fault(env->wal, "corrupt", 31) == -ENOENT);
+	CASE_EXPECT(env, raft_wal_fault(env->wal, "corrupt", 12) == 0);
 	raft_wal_crash(env->wal, false);
 	env->wal = NULL;
-	/* What is good is there, and how far it went is not forgotten. */
+	/* Each reopen finds the 11 valid entries, and knows that the log used to end at 30. */
 	for (i = 0; i < 2; i++) {
-		WAL_EXPECT(env, wal_case_open(env, i) == 0);
-		WAL_EXPECT(env, env->loaded == 11 && !env->boot.fresh);
-		WAL_EXPECT(env, env->boot.hs.reach == 30);
-		WAL_EXPECT(env, env->boot.hs.reach_term == 1);
+		CASE_EXPECT(env, wal_case_open(env, i) == 0);
+		CASE_EXPECT(env, env->loaded == 11 && !env->boot.fresh);
+		CASE_EXPECT(env, env->boot.hs.reach == 30);
+		CASE_EXPECT(env, env->boot.hs.reach_term == 1);
 		wal_case_close(env);
 	}
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, raft_wal_fault(env->wal, "corrupt", 0) == 0);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, raft_wal_fault(env->wal, "corrupt", 0) == 0);
 	raft_wal_crash(env->wal, false);
 	env->wal = NULL;
-	WAL_EXPECT(env, wal_case_open(env, false) == 0);
-	WAL_EXPECT(env, env->loaded == 11);
-	WAL_EXPECT(env, env->boot.hs.reach == RAFT_REACH_LOST);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->loaded == 11);
+	CASE_EXPECT(env, env->boot.hs.reach == RAFT_REACH_LOST);
 }
 #endif
 
@@ -661,29 +667,29 @@ static const struct wal_case wal_cases[] = {
 	{ "append, order, read back", wal_append },
 	{ "a batch larger than a write", wal_large },
 	{ "the largest commands", wal_largest },
-	{ "memory borrowed for them", wal_borrowed },
+	{ "the large buffer is borrowed and returned", wal_large_buffer },
 	{ "truncation", wal_truncate },
 	{ "hard state alone", wal_state_only },
-	{ "full, until it is cut", wal_full },
-	{ "full, and closed", wal_full_closed },
-	{ "full, and a snapshot overtakes it", wal_full_overtaken },
-	{ "full, and a snapshot overrules what waits", wal_full_overruled },
-	{ "how far it is committed", wal_committed },
-	{ "round and round, cut all the time", wal_round },
-	{ "cut and truncated", wal_cut_truncate },
-	{ "begins anew behind a snapshot", wal_reset },
+	{ "full until compacted", wal_full },
+	{ "closed while full", wal_full_closed },
+	{ "full, and compacted up to a queued entry", wal_full_compact_queued },
+	{ "full, with queued truncations and a compaction", wal_full_truncate_queued },
+	{ "the commit index is stored on close", wal_committed },
+	{ "many laps with compaction", wal_wraps },
+	{ "compaction and truncation", wal_compact_truncate },
+	{ "reset by a snapshot", wal_reset },
 	{ "read back", wal_read_back },
-	{ "read back while it is cut and truncated", wal_read_beside },
+	{ "read during compaction and truncation", wal_read_concurrent },
 #ifdef RAFT_FAULTS
 	{ "an error is reported once", wal_error_once },
-	{ "a flush fails behind a write", wal_sync_error },
-	{ "what is durable is noted", wal_noted },
+	{ "a failed flush", wal_sync_error },
+	{ "the durable index is stored periodically", wal_durable_index },
 	{ "stall", wal_stall },
 	{ "crash with a torn write", wal_crash_torn },
 	{ "crash with writes in flight", wal_crash_busy },
 	{ "damage in the middle", wal_corrupt },
-	{ "crash between a base and its space", wal_crash_cut },
-	{ "read back what is damaged", wal_read_damaged },
+	{ "crash during compaction", wal_crash_compact },
+	{ "read a damaged log", wal_read_damaged },
 #endif
 };
 

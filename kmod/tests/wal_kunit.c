@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wal_kunit.c - the cases of wal_cases.h on a file in memory, or on the file that
- * the module parameter names (of 4 MiB; it is overwritten).
+ * wal_kunit.c - runs the cases of wal_cases.h on a file in memory.
+ *
+ * The module parameter wal_file selects a 4 MiB file or device instead, which is overwritten.
  */
 #include <kunit/test.h>
 #include <linux/err.h>
@@ -12,7 +13,7 @@
 
 #include "wal_cases.h"
 
-/* Older kernels keep these flags in an integer. */
+/* On older kernels, shmem_file_setup() takes its flags as a plain integer. */
 #ifndef EMPTY_VMA_FLAGS
 #define EMPTY_VMA_FLAGS 0
 #endif
@@ -20,14 +21,6 @@
 static char *wal_file;
 module_param(wal_file, charp, 0400);
 MODULE_PARM_DESC(wal_file, "file or block device for the raft_wal suite");
-
-static void case_expect(struct wal_env *env, bool ok, const char *what,
-			int line)
-{
-	struct kunit *test = env->ctx;
-
-	KUNIT_ASSERT_TRUE_MSG(test, ok, "wal_cases.h:%d: %s", line, what);
-}
 
 static void file_zero(struct kunit *test, struct file *file)
 {
@@ -46,7 +39,6 @@ static int wal_test_init(struct kunit *test)
 
 	if (!env)
 		return -ENOMEM;
-	env->expect = case_expect;
 	env->ctx = test;
 	if (wal_file)
 		env->file = filp_open(wal_file, O_RDWR | O_LARGEFILE, 0);

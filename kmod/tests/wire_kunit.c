@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wire_kunit.c - the wire format in the kernel: same bytes, same refusals.
+ * wire_kunit.c - checks that the wire format is the same in the kernel as on the host.
  *
- * The thorough tests are tests/unit/wire_test.c and frag_test.c, on the host.  This one shows that
- * the kernel's byte order, checksum and alignment give the same.
+ * The kernel has its own byte order helpers, checksums and ciphers.  The thorough tests of the
+ * format are tests/unit/wire_test.c and frag_test.c.
  */
 #include <kunit/test.h>
 #include <linux/module.h>
@@ -61,7 +61,7 @@ static enum raft_wire_error decode(struct wire_env *env, size_t len)
 				env->entries, env->commands, 4);
 }
 
-/* First bytes and checksum of tests/golden/wire.hex, "vote". */
+/* An encoded vote request has the first bytes and the checksum given in tests/golden/wire.hex. */
 static void raft_wire_test_golden(struct kunit *test)
 {
 	static const u8 want[] = {
@@ -76,6 +76,7 @@ static void raft_wire_test_golden(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, memcmp(env->buf + 132, crc, sizeof(crc)), 0);
 }
 
+/* An APPEND with three entries survives encoding and decoding. */
 static void raft_wire_test_round_trip(struct kunit *test)
 {
 	struct wire_env *env = test->priv;
@@ -94,6 +95,7 @@ static void raft_wire_test_round_trip(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, env->commands[2].offset, len - 33);
 }
 
+/* Decoding rejects a message that is truncated, or has a flipped bit in any byte. */
 static void raft_wire_test_damage(struct kunit *test)
 {
 	struct wire_env *env = test->priv;
@@ -112,6 +114,7 @@ static void raft_wire_test_damage(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, decode(env, len), RAFT_WIRE_OK);
 }
 
+/* A message is reassembled from fragments that arrive in reverse order. */
 static void raft_wire_test_frag(struct kunit *test)
 {
 	const u32 total = 3 * RAFT_FRAG_DATA + 17;
@@ -165,7 +168,7 @@ static void golden_sum(struct frag_golden *g, const char *name, const u8 *gram,
 	*crc = raft_snapshot_crc(*crc, gram, len);
 }
 
-/* As tests/golden/frag.hex has them. */
+/* The kernel produces the datagrams in tests/golden/frag.hex. */
 static void raft_wire_test_frag_golden(struct kunit *test)
 {
 	u32 crc = 0;
@@ -188,7 +191,9 @@ static void raft_wire_test_frag_golden(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, g.bad);
 }
 
-/* The cipher of this kernel and that of user space make the same. */
+/*
+ * The kernel's cipher produces the same authentication tag as user space, and decrypts its output.
+ */
 static void raft_wire_test_seal(struct kunit *test)
 {
 	u8 *buf = kunit_kzalloc(test, RAFT_DATAGRAM_MAX, GFP_KERNEL);

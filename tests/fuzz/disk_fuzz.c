@@ -28,15 +28,6 @@ static u8 scan_buf[RAFT_DISK_BUF];
 static bool forged;
 static bool older;	/* recovery may return an entry that was truncated */
 
-static void expect(struct disk_env *env, bool ok, const char *what, int line)
-{
-	(void)env;
-	if (ok)
-		return;
-	fprintf(stderr, "line %d: %s\n", line, what);
-	abort();
-}
-
 static u32 take(struct input *in, u32 bytes)
 {
 	u32 v = 0;
@@ -80,7 +71,7 @@ static int any_entry(void *ctx, const struct raft_disk_record *rec,
 	u32 i, sum = 0;
 
 	env->got++;
-	EXPECT(env, rec->index == env->s.state.base.index + env->got);
+	CASE_EXPECT(env, rec->index == env->s.state.base.index + env->got);
 	for (i = 0; i < rec->len; i++)
 		sum += data[i];
 	return sum == 0xffffffff ? -EIO : 0;
@@ -217,7 +208,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	u32 block;
 
 	memset(&env, 0, sizeof(env));
-	env.expect = expect;
+	env.ctx = (void *)"fuzz";
 	env.p = image;
 	env.buf = scan_buf;
 	forged = false;
@@ -230,11 +221,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!boot(&env))
 		return 0;
 	/* A log that was accepted once must be accepted again, also after more writes. */
-	EXPECT(&env, recover(&env) == 0 && env.s.tail.index == env.tail.index);
-	EXPECT(&env, whole(&env));
+	CASE_EXPECT(&env, recover(&env) == 0 && env.s.tail.index == env.tail.index);
+	CASE_EXPECT(&env, whole(&env));
 	if (write_some(&env, 2, 100, 0)) {
-		EXPECT(&env, recover(&env) == 0);
-		EXPECT(&env, env.s.tail.index == env.tail.index && whole(&env));
+		CASE_EXPECT(&env, recover(&env) == 0);
+		CASE_EXPECT(&env, env.s.tail.index == env.tail.index && whole(&env));
 	}
 	return 0;
 }

@@ -17,6 +17,10 @@
 
 static bool promise_lost;
 
+/* Up to 0.8, disk_cases.h asserts through a callback. */
+#ifdef EXPECT
+#define CASE_EXPECT EXPECT
+
 static void expect(struct disk_env *env, bool ok, const char *what, int line)
 {
 	if (ok)
@@ -26,6 +30,7 @@ static void expect(struct disk_env *env, bool ok, const char *what, int line)
 		raft_disk_reason_name(env->s.bad.reason));
 	exit(1);
 }
+#endif
 
 static void hard_state(struct disk_env *env, u64 term, u32 vote)
 {
@@ -60,49 +65,52 @@ static void compare(struct disk_env *env)
 	const struct raft_disk_state *want = &env->st, *got = &env->s.state;
 
 	expect_clean(env, env->tail.index);
-	EXPECT(env, got->generation == want->generation);
-	EXPECT(env, got->term == want->term && got->vote == want->vote);
-	EXPECT(env, got->commit == want->commit);
-	EXPECT(env, got->reach == want->reach);
-	EXPECT(env, got->reach_term == want->reach_term);
-	EXPECT(env, got->incarnation == want->incarnation);
-	EXPECT(env, got->epoch == want->epoch);
-	EXPECT(env, got->stale_from == want->stale_from);
-	EXPECT(env, got->durable == want->durable);
-	EXPECT(env, got->durable_crc == want->durable_crc);
-	EXPECT(env, got->base.index == want->base.index);
-	EXPECT(env, got->base.term == want->base.term);
-	EXPECT(env, got->base.epoch == want->base.epoch);
-	EXPECT(env, got->base.lap == want->base.lap);
-	EXPECT(env, got->base.pos == want->base.pos);
-	EXPECT(env, got->base.crc == want->base.crc);
+	CASE_EXPECT(env, got->generation == want->generation);
+	CASE_EXPECT(env, got->term == want->term && got->vote == want->vote);
+	CASE_EXPECT(env, got->commit == want->commit);
+	CASE_EXPECT(env, got->reach == want->reach);
+	CASE_EXPECT(env, got->reach_term == want->reach_term);
+	CASE_EXPECT(env, got->incarnation == want->incarnation);
+	CASE_EXPECT(env, got->epoch == want->epoch);
+	CASE_EXPECT(env, got->stale_from == want->stale_from);
+	CASE_EXPECT(env, got->durable == want->durable);
+	CASE_EXPECT(env, got->durable_crc == want->durable_crc);
+	CASE_EXPECT(env, got->base.index == want->base.index);
+	CASE_EXPECT(env, got->base.term == want->base.term);
+	CASE_EXPECT(env, got->base.epoch == want->base.epoch);
+	CASE_EXPECT(env, got->base.lap == want->base.lap);
+	CASE_EXPECT(env, got->base.pos == want->base.pos);
+	CASE_EXPECT(env, got->base.crc == want->base.crc);
 #ifndef VERSION_0_1_20261127
-	EXPECT(env, got->promise == (promise_lost ? 0 : want->promise));
+	CASE_EXPECT(env, got->promise == (promise_lost ? 0 : want->promise));
 #endif
 }
 
 int main(int argc, char **argv)
 {
 	static u8 image[IMG_SIZE], buf[RAFT_DISK_BUF];
-	static struct disk_env env = { .expect = expect, .p = image, .buf = buf };
+	static struct disk_env env = { .p = image, .buf = buf };
 	u64 i, last;
 	FILE *f;
 
 	if (argc != 4)
 		return 2;
 	promise_lost = !strcmp(argv[3], "lost");
+#ifdef EXPECT
+	env.expect = expect;
+#endif
 	env.ctx = argv[1];
 	last = strtoull(argv[1], NULL, 10);
 	for (i = 0; i < last; i++)
 		step(&env, i);
 	if (last) {
 		f = fopen(argv[2], "r");
-		EXPECT(&env, f && fread(image, sizeof(image), 1, f) == 1);
+		CASE_EXPECT(&env, f && fread(image, sizeof(image), 1, f) == 1);
 		fclose(f);
 		compare(&env);
 	}
 	step(&env, last);
 	f = fopen(argv[2], "w");
-	EXPECT(&env, f && fwrite(image, sizeof(image), 1, f) == 1);
+	CASE_EXPECT(&env, f && fwrite(image, sizeof(image), 1, f) == 1);
 	return fclose(f) ? 1 : 0;
 }

@@ -31,21 +31,12 @@ static void *core_env_payload(struct raft_case_env *env)
 	return core_env_alloc(env, RAFT_CONFIG_BYTES);
 }
 
-static void core_env_expect(struct raft_case_env *env, bool ok, const char *what, int line)
-{
-	if (ok)
-		return;
-	printf("not ok - %s: line %d of %s\n", (char *)env->ctx, line, what);
-	exit(1);
-}
-
 /* Return the environment for the case @name. This frees the memory of the previous case. */
 static struct raft_case_env *core_env(const char *name)
 {
 	static struct raft_case_env env = {
 		.alloc = core_env_alloc,
 		.payload = core_env_payload,
-		.expect = core_env_expect,
 	};
 
 	while (n_allocs)

@@ -54,15 +54,6 @@ static u64 last, promised, promised_term;
 static enum end { CRASHED, NOTED, CLOSED, ENDS } ended;
 static u64 n_wrong;
 
-static void expect(struct disk_env *e, bool ok, const char *what, int line)
-{
-	(void)e;
-	if (ok)
-		return;
-	printf("not ok 1 - line %d: %s\n", line, what);
-	exit(1);
-}
-
 /* Build a log with leftovers from a truncation.  With @ring, it has also wrapped around. */
 static void make(bool ring)
 {
@@ -266,7 +257,7 @@ int main(void)
 	const char *bits = getenv("SWEEP");
 	int i;
 
-	env.expect = expect;
+	env.ctx = (void *)"sweep";
 	env.p = malloc(IMG_SIZE);
 	env.buf = malloc(RAFT_DISK_BUF);
 	if (!env.p || !env.buf)
@@ -277,7 +268,7 @@ int main(void)
 		env.start = 0;
 		make(i & 1);
 		env.start = 0;
-		expect(&env, judge(recover()) == NOTHING, "whole", __LINE__);
+		CASE_EXPECT(&env, judge(recover()) == NOTHING);
 		sweep_bits(bits ? (u32)atoi(bits) : 1);
 		sweep_sectors();
 	}

@@ -12,17 +12,6 @@
 
 static int n_tests;
 
-static void expect(struct disk_env *env, bool ok, const char *what, int line)
-{
-	if (ok)
-		return;
-	printf("not ok %d - %s: line %d: %s (index %llu, %s)\n", n_tests + 1,
-	       (char *)env->ctx, line, what,
-	       (unsigned long long)env->s.tail.index,
-	       raft_disk_reason_name(env->s.bad.reason));
-	exit(1);
-}
-
 static void done(struct disk_env *env)
 {
 	printf("ok %d - %s\n", ++n_tests, (char *)env->ctx);
@@ -77,14 +66,14 @@ static void flip_all(struct disk_env *env, bool closed, bool ring)
 		env->p[pos] ^= 1 << (pos & 7);
 		err = img_recover(env);
 		if (unused(env, pos)) {
-			EXPECT(env, !err && env->s.tail.index == last);
+			CASE_EXPECT(env, !err && env->s.tail.index == last);
 		} else if (closed && pos >= 16384) {
-			EXPECT(env, err == -EILSEQ);
-			EXPECT(env, env->s.bad.index);
-			EXPECT(env, env->s.bad.index <= last);
+			CASE_EXPECT(env, err == -EILSEQ);
+			CASE_EXPECT(env, env->s.bad.index);
+			CASE_EXPECT(env, env->s.bad.index <= last);
 		} else {
-			EXPECT(env, err == -EILSEQ || env->s.repaired ||
-			       env->s.torn || env->s.tail.index < last);
+			CASE_EXPECT(env, err == -EILSEQ || env->s.repaired ||
+				    env->s.torn || env->s.tail.index < last);
 		}
 		env->p[pos] ^= 1 << (pos & 7);
 	}
@@ -129,20 +118,20 @@ static void golden(struct disk_env *env)
 
 	if (getenv("GOLDEN_WRITE")) {
 		f = fopen(GOLDEN, "w");
-		EXPECT(env, f);
+		CASE_EXPECT(env, f);
 		golden_write(env, f);
 		fclose(f);
 	}
 	f = open_memstream(&text, &size);
-	EXPECT(env, f);
+	CASE_EXPECT(env, f);
 	golden_write(env, f);
 	fclose(f);
 	f = fopen(GOLDEN, "r");
-	EXPECT(env, f);
+	CASE_EXPECT(env, f);
 	want = calloc(1, size + 1);
 	n = fread(want, 1, size + 1, f);
 	fclose(f);
-	EXPECT(env, n == size && !memcmp(text, want, size));
+	CASE_EXPECT(env, n == size && !memcmp(text, want, size));
 	free(want);
 	free(text);
 }
@@ -162,10 +151,10 @@ static void errors(struct disk_env *env)
 	img_recover(env);
 	env->s.read = fail_read;
 	env->s.ctx = &from;
-	EXPECT(env, raft_disk_recover(&env->s) == -EIO);
+	CASE_EXPECT(env, raft_disk_recover(&env->s) == -EIO);
 	env->s.size = 4096;
-	EXPECT(env, raft_disk_recover(&env->s) == -EMEDIUMTYPE);
-	EXPECT(env, raft_disk_crc("123456789", 9) == 0xe3069283);
+	CASE_EXPECT(env, raft_disk_recover(&env->s) == -EMEDIUMTYPE);
+	CASE_EXPECT(env, raft_disk_crc("123456789", 9) == 0xe3069283);
 }
 
 static void flip_open(struct disk_env *env)
@@ -198,7 +187,7 @@ int main(void)
 		{ "golden vectors", golden },
 		{ "errors of the reader, CRC-32C check value", errors },
 	};
-	static struct disk_env env = { .expect = expect };
+	static struct disk_env env;
 	size_t i;
 
 	env.p = malloc(IMG_SIZE);

@@ -63,15 +63,6 @@ static void *payload(struct raft_case_env *env)
 	return alloc(env, RAFT_CONFIG_BYTES);
 }
 
-static void expect(struct raft_case_env *env, bool good, const char *what, int line)
-{
-	(void)env;
-	if (good)
-		return;
-	printf("not ok - line %d of %s\n", line, what);
-	exit(1);
-}
-
 static void world_free(void)
 {
 	while (w.n_allocs)
@@ -81,7 +72,7 @@ static void world_free(void)
 /* Node 1 leads.  A @slope of 1 or -1 gives the nodes rising or falling priorities. */
 static void world_new(bool has_command, int slope)
 {
-	static struct raft_case_env env = { alloc, payload, expect };
+	static struct raft_case_env env = { alloc, payload, (void *)"rank" };
 	struct raft_config cfg;
 	int i;
 

@@ -12,15 +12,6 @@
 
 static int n_tests;
 
-static void expect(struct slot_env *env, bool ok, const char *what, int line)
-{
-	if (ok)
-		return;
-	printf("not ok %d - %s: line %d: %s\n", n_tests + 1, (char *)env->ctx,
-	       line, what);
-	exit(1);
-}
-
 /* Format both header copies as in the golden file, one per line.  "--golden" prints this text. */
 static void golden_text(u8 *buf, char *text)
 {
@@ -60,7 +51,7 @@ static void golden(u8 *buf)
 int main(int argc, char **argv)
 {
 	static u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
-	struct slot_env env = { .expect = expect, .buf = buf };
+	struct slot_env env = { .buf = buf };
 	char text[2048];
 	size_t i;
 
