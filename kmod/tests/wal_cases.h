@@ -179,6 +179,23 @@ static void wal_case_close(struct wal_env *env)
 	env->wal = NULL;
 }
 
+static void wal_reopen(struct wal_env *env, u64 base, u64 last)
+{
+	wal_case_close(env);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->boot.base == base && !env->boot.torn);
+	CASE_EXPECT(env, env->loaded == last - base);
+	CASE_EXPECT(env, env->boot.last_index == last);
+}
+
+static u64 wal_case_writes(struct wal_env *env)
+{
+	struct raft_wal_stat st;
+
+	raft_wal_stat(env->wal, &st);
+	return st.writes;
+}
+
 static void wal_core_free(struct raft_extent *c)
 {
 	kfree(c);
@@ -387,6 +404,35 @@ static void wal_largest(struct wal_env *env)
 	CASE_EXPECT(env, env->loaded == 3);
 }
 
+/* A WAL borrows a buffer of its own for large commands, and returns it when it is idle. */
+static void wal_large_buffer(struct wal_env *env)
+{
+	unsigned long end = jiffies + msecs_to_jiffies(WAL_WAIT_MS);
+	struct raft *core = wal_case_core(env, 3, 1, 4, 1, RAFT_MAX_COMMAND);
+	struct raft_wal *other = kzalloc(sizeof(*other), GFP_KERNEL);
+	bool apart, back;
+
+	CASE_EXPECT(env, other);
+	CASE_EXPECT(env, wal_case_open(env, true) == 0);
+	wal_case_submit(env, core, 0, 1, 2, 1);
+	CASE_EXPECT(env, wal_case_wait(env) && !env->errors);
+	raft_wal_enlarge(other);
+	apart = other->area && other->area->size == RAFT_WAL_BUF &&
+		other->area != READ_ONCE(env->wal->large);
+	raft_wal_shrink(other);
+	back = !other->large && other->area == &other->small;
+	kfree(other);
+	CASE_EXPECT(env, apart && back);
+	while (READ_ONCE(env->wal->large) && time_before(jiffies, end))
+		msleep(20);
+	CASE_EXPECT(env, !READ_ONCE(env->wal->large));
+	wal_case_submit(env, core, 0, 3, 3, 1);
+	CASE_EXPECT(env, wal_case_wait(env) && !env->errors);
+	wal_case_close(env);
+	CASE_EXPECT(env, wal_case_open(env, false) == 0);
+	CASE_EXPECT(env, env->loaded == 3);
+}
+
 /* Truncation replaces entries, whether they are already on disk or still queued. */
 static void wal_truncate(struct wal_env *env)
 {
@@ -471,14 +517,6 @@ static void wal_sync_error(struct wal_env *env)
 	CASE_EXPECT(env, wal_case_open(env, false) == 0);
 	CASE_EXPECT(env, env->loaded >= 10 && env->loaded <= 20);
 	CASE_EXPECT(env, !env->boot.hs.reach);
-}
-
-static u64 wal_case_writes(struct wal_env *env)
-{
-	struct raft_wal_stat st;
-
-	raft_wal_stat(env->wal, &st);
-	return st.writes;
 }
 
 static void wal_case_append(struct wal_env *env, const struct raft *core, u64 index)
@@ -659,6 +697,7 @@ static void wal_corrupt(struct wal_env *env)
 }
 #endif
 
+#include "wal_read_cases.h"
 #include "wal_ring_cases.h"
 
 static const struct wal_case wal_cases[] = {
