@@ -283,13 +283,21 @@ static inline void case_late_short_append(struct raft_case_env *env)
 	struct case_cluster *c = case_led_by_1(env);
 	struct case_msg late;
 
+	/* Keep the entries uncommitted at first, because another rule protects committed ones. */
+	c->nodes[1].disk_stalls = true;
+	c->nodes[2].disk_stalls = true;
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 	late = c->ring[c->head];
 	CASE_EXPECT(c, late.m.type == RAFT_MSG_APPEND && late.m.n_entries == 1);
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 	case_settle(c);
+	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4 && c->status.commit == 1);
+	case_deliver(c, &late);
 	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
+	c->nodes[late.m.to - 1].disk_stalls = false;
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, late.m.to)->commit == 4);
 	case_deliver(c, &late);
 	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
 }
@@ -327,6 +335,7 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	raft_step(n->r, &ev, &n->up);
 	CASE_EXPECT(c, case_status(c, 2)->last == 3);
 	CASE_EXPECT(c, case_status(c, 2)->commit == 2);
+	CASE_EXPECT(c, raft_term_at(n->r, 1) == 1);
 }
 
 /* A follower commits only entries that are known to match the leader's log (pitfall 9). */

@@ -223,8 +223,7 @@ static inline struct case_cluster *case_cluster_new(struct raft_case_env *env)
 		struct case_node *n = &c->nodes[i];
 
 		n->r = env->alloc(env, raft_size());
-		CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, i, n->table,
-					  CASE_EXTENTS));
+		CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, i, n->table, CASE_EXTENTS));
 		CASE_EXPECT(c, !raft_start(n->r, &hs));
 	}
 	return c;

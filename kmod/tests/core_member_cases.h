@@ -112,8 +112,7 @@ static inline void case_join(struct raft_case_env *env)
 	CASE_EXPECT(c, case_flags(c, 1, 3) == RAFT_MEMBER_LEARNER);
 	case_change(c, 2, RAFT_OP_JOIN, 9, false);
 	case_settle(c);
-	CASE_EXPECT(c, case_flags(c, 1, 9) == (RAFT_MEMBER_LEARNER |
-					       RAFT_MEMBER_PROMOTE));
+	CASE_EXPECT(c, case_flags(c, 1, 9) == (RAFT_MEMBER_LEARNER | RAFT_MEMBER_PROMOTE));
 	CASE_EXPECT(c, case_status(c, 1)->catching_up == 9);
 }
 
@@ -183,11 +182,9 @@ static inline void case_heartbeats_carry_timeouts(struct raft_case_env *env)
 	cfg.election_timeout = 70 * CASE_MS;
 	CASE_EXPECT(c, !raft_reconfigure(c->nodes[1].r, &cfg));
 	case_heartbeats(c, 1);
-	CASE_EXPECT(c, case_status(c, 1)->peers[0].election_timeout ==
-		       70 * CASE_MS);
+	CASE_EXPECT(c, case_status(c, 1)->peers[0].election_timeout == 70 * CASE_MS);
 	CASE_EXPECT(c, c->status.peers[1].election_timeout == 100 * CASE_MS);
-	CASE_EXPECT(c, case_status(c, 2)->peers[0].election_timeout ==
-		       100 * CASE_MS);
+	CASE_EXPECT(c, case_status(c, 2)->peers[0].election_timeout == 100 * CASE_MS);
 	CASE_EXPECT(c, !c->status.peers[1].election_timeout);
 }
 
@@ -238,6 +235,16 @@ static inline void case_witness(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 3)->role == RAFT_WITNESS);
 	case_change(c, 1, RAFT_OP_DEMOTE, 3, false);
 	CASE_EXPECT(c, c->nodes[0].up.change_result == -EINVAL);
+	/* After node 2 is removed, a commit needs the witness's acknowledgment. */
+	case_change(c, 1, RAFT_OP_REMOVE, 2, false);
+	case_settle(c);
+	c->nodes[2].disk_stalls = true;
+	CASE_EXPECT(c, case_propose(c, 1, 8) == 1);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 1)->commit == 7);
+	c->nodes[2].disk_stalls = false;
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 1)->commit == 8);
 }
 
 /* Truncating a configuration entry restores the previous configuration (pitfall 22). */
@@ -455,17 +462,12 @@ static inline void case_client_retry_applied_once(struct raft_case_env *env)
 
 	CASE_EXPECT(c, client == 2 && none == 7);
 	c->now += 10 * CASE_MS;
-	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, first)->flags ==
-			       RAFT_ENTRY_APPLIED);
-	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, copy)->flags ==
-			       RAFT_ENTRY_DROPPED);
-	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, next)->flags ==
-			       RAFT_ENTRY_APPLIED);
-	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, old)->flags ==
-			       RAFT_ENTRY_DROPPED);
+	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, first)->flags == RAFT_ENTRY_APPLIED);
+	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, copy)->flags == RAFT_ENTRY_DROPPED);
+	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, next)->flags == RAFT_ENTRY_APPLIED);
+	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, old)->flags == RAFT_ENTRY_DROPPED);
 	CASE_EXPECT(c, raft_entry_at(r, none)->len == 10);
-	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, none)->flags ==
-			       RAFT_ENTRY_DROPPED);
+	CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, none)->flags == RAFT_ENTRY_DROPPED);
 }
 
 /* A member list survives encoding and decoding, and a malformed one is rejected. */
@@ -485,8 +487,7 @@ static inline void case_membership_encoding(struct raft_case_env *env)
 	memset(m, 0, sizeof(*m));
 	CASE_EXPECT(c, !raft_membership_decode(m, buf, RAFT_CONFIG_BYTES));
 	CASE_EXPECT(c, m->n == 2 && m->m[1].id == 9 && m->m[1].addr[23] == 7);
-	CASE_EXPECT(c, m->m[1].flags == (RAFT_MEMBER_LEARNER |
-					 RAFT_MEMBER_PROMOTE));
+	CASE_EXPECT(c, m->m[1].flags == (RAFT_MEMBER_LEARNER | RAFT_MEMBER_PROMOTE));
 	CASE_EXPECT(c, raft_membership_decode(m, buf, RAFT_CONFIG_BYTES - 1));
 	/* Corrupt each byte, except node ids and addresses, which may have any value. */
 	for (i = 0; i < RAFT_CONFIG_BYTES; i++) {
@@ -496,8 +497,7 @@ static inline void case_membership_encoding(struct raft_case_env *env)
 		if (free_byte)
 			continue;
 		buf[i] ^= 0x40;
-		CASE_EXPECT(c, raft_membership_decode(m, buf,
-						      RAFT_CONFIG_BYTES));
+		CASE_EXPECT(c, raft_membership_decode(m, buf, RAFT_CONFIG_BYTES));
 		buf[i] ^= 0x40;
 	}
 	/* Give the second member the id of the first. */
@@ -530,8 +530,7 @@ static inline void case_leaving_member_flags(struct raft_case_env *env)
 		m->m[1].id = 9;
 		m->m[1].flags = of[i].flags;
 		raft_membership_encode(m, buf);
-		CASE_EXPECT(c, !raft_membership_decode(m, buf, RAFT_CONFIG_BYTES) ==
-				       of[i].ok);
+		CASE_EXPECT(c, !raft_membership_decode(m, buf, RAFT_CONFIG_BYTES) == of[i].ok);
 	}
 }
 

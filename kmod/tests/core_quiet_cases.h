@@ -32,7 +32,7 @@ static inline void case_beat(struct case_cluster *c)
 static inline void case_idle_followers_skip_replies(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
-	u32 before;
+	u32 before, i;
 
 	/* Both followers must answer eight heartbeats before they may skip a reply. */
 	before = case_answers(c);
@@ -42,12 +42,14 @@ static inline void case_idle_followers_skip_replies(struct raft_case_env *env)
 	CASE_EXPECT(c, case_answers(c) == before + 16);
 	case_heartbeats(c, 3);
 	before = case_answers(c);
-	case_heartbeats(c, 300);
+	for (i = 0; i < 300; i++) {
+		case_heartbeats(c, 1);
+		CASE_EXPECT(c, case_status(c, 1)->lease_until >= c->now + 70 * CASE_MS);
+	}
 	CASE_EXPECT(c, c->sent[RAFT_MSG_HEARTBEAT] >= 2 * 312);
 	CASE_EXPECT(c, case_answers(c) == before + 200);
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 	CASE_EXPECT(c, c->status.term == 1);
-	CASE_EXPECT(c, c->status.lease_until >= c->now + 70 * CASE_MS);
 }
 
 /* In an idle group, a read on the leader costs one heartbeat round, and on a follower none. */

@@ -14,8 +14,7 @@ static inline u8 *case_image(struct case_cluster *c, u32 id, u64 index,
 	u8 *meta = c->env->alloc(c->env, RAFT_SNAPSHOT_META);
 	u32 len;
 
-	CASE_EXPECT(c, !raft_snapshot_encode(c->nodes[id - 1].r, index, meta,
-					     &len, &s->term));
+	CASE_EXPECT(c, !raft_snapshot_encode(c->nodes[id - 1].r, index, meta, &len, &s->term));
 	s->index = index;
 	s->id = 7;
 	s->total = len;
@@ -87,8 +86,7 @@ static inline void case_compact_at_extent_boundaries(struct raft_case_env *env)
 		CASE_EXPECT(c, case_compact(c, 1, at[i] + 1) == -EINVAL);
 		CASE_EXPECT(c, !(c->nodes[0].up.flags & RAFT_UP_PERSIST));
 		CASE_EXPECT(c, !case_compact(c, 1, at[i]));
-		CASE_EXPECT(c, c->nodes[0].up.persist.what ==
-			       RAFT_PERSIST_BASE);
+		CASE_EXPECT(c, c->nodes[0].up.persist.what == RAFT_PERSIST_BASE);
 		CASE_EXPECT(c, c->nodes[0].up.persist.base == at[i]);
 		case_settle(c);
 		CASE_EXPECT(c, !case_compact(c, 1, at[i] - 1));
@@ -113,8 +111,7 @@ static inline void case_extent_table_wraps(struct raft_case_env *env)
 		CASE_EXPECT(c, !case_compact(c, 1, index - 60));
 		case_settle(c);
 		CASE_EXPECT(c, !raft_entry_at(c->nodes[0].r, index - 60));
-		CASE_EXPECT(c, raft_entry_at(c->nodes[0].r,
-					     index - 59)->serial == index - 60);
+		CASE_EXPECT(c, raft_entry_at(c->nodes[0].r, index - 59)->serial == index - 60);
 		while (raft_extent_reclaim(c->nodes[0].r))
 			;
 	}
@@ -157,8 +154,7 @@ static inline void case_image_is_checked(struct raft_case_env *env)
 	for (i = 0; i < s.total; i++) {
 		CASE_EXPECT(c, raft_snapshot_check(meta, i, &s) == -EINVAL);
 		meta[i] ^= 1 << (i & 7);
-		CASE_EXPECT(c, raft_snapshot_check(meta, s.total, &s) ==
-			       -EINVAL);
+		CASE_EXPECT(c, raft_snapshot_check(meta, s.total, &s) == -EINVAL);
 		meta[i] ^= 1 << (i & 7);
 	}
 }
@@ -170,8 +166,7 @@ static inline void case_boot(struct case_cluster *c, struct case_node *n,
 
 	n->r = c->env->alloc(c->env, raft_size());
 	memset(n->table, 0, sizeof(n->table));
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table,
-				  CASE_EXTENTS));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
 	raft_extent_refill(n->r, c->env->alloc(c->env, raft_extent_size()));
 	CASE_EXPECT(c, !raft_snapshot_load(n->r, s, meta, s->total));
 }
@@ -206,6 +201,12 @@ static inline void case_boot_from_snapshot(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->first == 4);
 	CASE_EXPECT(c, case_status(c, 1)->last == 4);
 
+	/* The log is discarded if it ends before the snapshot's last entry. */
+	case_boot(c, &c->nodes[0], &s, meta);
+	CASE_EXPECT(c, !raft_log_load(c->nodes[0].r, &e));
+	CASE_EXPECT(c, !raft_start(c->nodes[0].r, &hs));
+	CASE_EXPECT(c, case_status(c, 1)->first == 4 && c->status.last == 3);
+
 	/* The log is discarded if entry 3 has a different term than in the snapshot. */
 	case_boot(c, &c->nodes[0], &s, meta);
 	CASE_EXPECT(c, !raft_log_load(c->nodes[0].r, &e));
@@ -236,8 +237,7 @@ static inline void case_image_in_steps(struct raft_case_env *env)
 		calls++;
 	CASE_EXPECT(c, calls == 2);
 	CASE_EXPECT(c, !raft_snapshot_encode(r, index, meta, &len, &term));
-	CASE_EXPECT(c, raft_snapshot_encode(r, index - 1, meta, &len, &term) ==
-		       -ESTALE);
+	CASE_EXPECT(c, raft_snapshot_encode(r, index - 1, meta, &len, &term) == -ESTALE);
 }
 
 /* A snapshot that must replay entries from disk fails with -EBUSY until they are durable. */
@@ -273,8 +273,7 @@ static inline void case_bare_snapshot(struct raft_case_env *env)
 	u64 term;
 	u32 len;
 
-	CASE_EXPECT(c, raft_snapshot_encode_bare(c->nodes[0].r, meta, &s) ==
-		       -EOPNOTSUPP);
+	CASE_EXPECT(c, raft_snapshot_encode_bare(c->nodes[0].r, meta, &s) == -EOPNOTSUPP);
 	cfg.members[2].flags = RAFT_MEMBER_WITNESS;
 	n->r = env->alloc(env, raft_size());
 	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
@@ -286,8 +285,7 @@ static inline void case_bare_snapshot(struct raft_case_env *env)
 	case_campaign(c, 3);
 	CASE_EXPECT(c, case_status(c, 3)->applied == 2);
 	CASE_EXPECT(c, case_status(c, 3)->bare == 2);
-	CASE_EXPECT(c, raft_snapshot_encode(n->r, 2, meta, &len, &term) ==
-		       -EOPNOTSUPP);
+	CASE_EXPECT(c, raft_snapshot_encode(n->r, 2, meta, &len, &term) == -EOPNOTSUPP);
 	CASE_EXPECT(c, !raft_snapshot_encode_bare(n->r, meta, &s));
 	CASE_EXPECT(c, s.index == 2 && s.term == 1 && !s.id);
 	CASE_EXPECT(c, !raft_snapshot_check(meta, s.total, &s));
@@ -654,15 +652,13 @@ static inline void case_image_keeps_removed_members(struct raft_case_env *env)
 		memset(n->table, 0, sizeof(n->table));
 		*cfg = case_config(id);
 		cfg->n_members = 0;
-		CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table,
-					  CASE_EXTENTS));
+		CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table, CASE_EXTENTS));
 		CASE_EXPECT(c, !raft_snapshot_load(n->r, &s, meta, s.total));
 		CASE_EXPECT(c, !raft_start(n->r, &hs));
 		CASE_EXPECT(c, case_status(c, 1)->removed == (id == 9));
 		CASE_EXPECT(c, case_status(c, 1)->given_up == 9);
 		CASE_EXPECT(c, c->status.given_up_index == 3);
-		CASE_EXPECT(c, c->status.given_up_why ==
-			       RAFT_CHANGE_GIVEN_UP);
+		CASE_EXPECT(c, c->status.given_up_why == RAFT_CHANGE_GIVEN_UP);
 	}
 }
 

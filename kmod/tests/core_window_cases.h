@@ -20,6 +20,7 @@ static inline void case_log_evicted(struct raft_case_env *env)
 		CASE_EXPECT(c, !raft_evict(r, last - 7));
 		CASE_EXPECT(c, !raft_evict(r, last - 50));
 		CASE_EXPECT(c, !raft_entry_at(r, last - 7));
+		CASE_EXPECT(c, raft_term_at(r, 1) == 1 && raft_term_at(r, last - 7) == 1);
 		CASE_EXPECT(c, raft_entry_at(r, last - 6)->serial == last - 7);
 		while (raft_extent_reclaim(r))
 			;
@@ -92,8 +93,7 @@ static inline void case_evict_and_snapshot(struct raft_case_env *env)
 	meta = case_image(c, 1, 10, &s);
 	CASE_EXPECT(c, !raft_snapshot_check(meta, s.total, &s));
 	CASE_EXPECT(c, !raft_evict(c->nodes[0].r, 15));
-	CASE_EXPECT(c, raft_snapshot_encode(c->nodes[0].r, 14, meta, &len,
-					    &late.term) == -ESTALE);
+	CASE_EXPECT(c, raft_snapshot_encode(c->nodes[0].r, 14, meta, &len, &late.term) == -ESTALE);
 	ev.snapshot = s;
 	case_step(c, &c->nodes[0], &ev);
 	CASE_EXPECT(c, case_status(c, 1)->snapshot == 10);
@@ -132,8 +132,7 @@ static inline void case_evict_and_replay(struct raft_case_env *env)
 	for (i = 11; i <= 14; i++)
 		raft_replay_entry(img, raft_entry_at(r, i));
 	CASE_EXPECT(c, !raft_evict(r, 15));
-	CASE_EXPECT(c, raft_snapshot_encode(r, 14, meta, &len, &late.term) ==
-		       -ESTALE);
+	CASE_EXPECT(c, raft_snapshot_encode(r, 14, meta, &len, &late.term) == -ESTALE);
 	CASE_EXPECT(c, !raft_replay_end(img, other, &len, &term));
 	CASE_EXPECT(c, raft_snapshot_replayed(r, 10, term, len) == -EEXIST);
 	CASE_EXPECT(c, raft_snapshot_replayed(r, 99, term, len) == -EINVAL);
@@ -159,8 +158,7 @@ static inline struct raft *case_loading(struct case_cluster *c)
 
 	n->r = c->env->alloc(c->env, raft_size());
 	memset(n->table, 0, sizeof(n->table));
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table,
-				  CASE_EXTENTS));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
 	return n->r;
 }
 
@@ -328,7 +326,7 @@ static inline void case_fetch_for_lagging_follower(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 3)->last == 5);
 	/* A duplicate of the last result is ignored. */
 	case_fetched(c, id + 3, 4, 1);
-	CASE_EXPECT(c, !(up->flags & RAFT_UP_FETCH));
+	CASE_EXPECT(c, !(up->flags & RAFT_UP_FETCH) && !up->n_msgs);
 }
 
 #endif /* _RAFT_CORE_WINDOW_CASES_H */

@@ -413,7 +413,8 @@ static void case_boot(struct disk_env *env)
 	env->st.conflict = 5;
 	img_next_state(env);
 	img_boot(env);
-	CASE_EXPECT(env, env->st.incarnation == 1000 && env->st.history == 77 && env->st.conflict == 5);
+	CASE_EXPECT(env, env->st.incarnation == 1000);
+	CASE_EXPECT(env, env->st.history == 77 && env->st.conflict == 5);
 	expect_clean(env, 6);
 }
 
@@ -467,6 +468,7 @@ static void case_torn_prefix(struct disk_env *env)
 					break;
 			CASE_EXPECT(env, img_recover(env) == 0);
 			CASE_EXPECT(env, env->s.tail.index == last);
+			CASE_EXPECT(env, env->s.torn == (cut && last < 11));
 		}
 	}
 }
@@ -494,8 +496,7 @@ static void case_torn_sectors(struct disk_env *env)
 				memset(env->p + start + i * 512, 0, 512);
 		CASE_EXPECT(env, img_recover(env) == 0);
 		CASE_EXPECT(env, env->s.tail.index >= 6);
-		CASE_EXPECT(env, (env->s.tail.index == 11) ==
-				 (mask + 1 == 1ULL << sectors));
+		CASE_EXPECT(env, (env->s.tail.index == 11) == (mask + 1 == 1ULL << sectors));
 	}
 }
 

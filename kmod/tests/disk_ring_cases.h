@@ -180,8 +180,8 @@ static void ring_reset(struct disk_env *env)
 	expect_torn(env, 44);
 }
 
-/* A torn write over the previous lap loses no earlier record, whichever sectors are missing. */
-static void ring_torn(struct disk_env *env)
+/* Write record 18 with @len bytes, and then tear the next write in every possible way. */
+static void ring_tear_after(struct disk_env *env, u32 len)
 {
 	u32 i, sectors, bytes;
 	u8 *copy = env->p + IMG_SIZE / 2;
@@ -189,7 +189,7 @@ static void ring_torn(struct disk_env *env)
 
 	ring_small(env);
 	img_truncate(env, 18);
-	img_write(env, 1, 4, 1300);
+	img_write(env, 1, 4, len);
 	img_cut(env, 17);
 	memcpy(copy, env->p, IMG_SIZE / 4);
 	last = env->tail.index;
@@ -199,7 +199,7 @@ static void ring_torn(struct disk_env *env)
 	CASE_EXPECT(env, sectors >= 4 && sectors < 12);
 	memcpy(copy + IMG_SIZE / 4, env->p, IMG_SIZE / 4);
 	for (mask = 0; mask < (1ULL << sectors); mask++) {
-		memcpy(env->p, copy, IMG_SIZE / 4);
+		memcpy(env->p, copy, env->sb.data_end);
 		for (i = 0; i < sectors; i++)
 			if (mask >> i & 1)
 				memcpy(env->p + env->start + i * 512,
@@ -210,6 +210,16 @@ static void ring_torn(struct disk_env *env)
 		CASE_EXPECT(env, (env->s.tail.index == env->tail.index) ==
 				 (mask + 1 == 1ULL << sectors));
 	}
+}
+
+/* A torn write over the previous lap loses no earlier record, whichever sectors are missing. */
+static void ring_torn(struct disk_env *env)
+{
+	/* Tear the first write of a lap, and then the second. */
+	ring_tear_after(env, 100);
+	CASE_EXPECT(env, env->start == env->sb.data_start);
+	ring_tear_after(env, 1300);
+	CASE_EXPECT(env, env->start > env->sb.data_start);
 }
 
 /* Recovery reports the index of a damaged record on either side of the wrap. */

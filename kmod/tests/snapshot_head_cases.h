@@ -105,12 +105,10 @@ static inline void slot_foreign(struct slot_env *env)
 	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, 0) == -ENODATA);
 	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) == -ENODATA);
 	env->buf[0] = 'x';
-	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) ==
-			 -EMEDIUMTYPE);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) == -EMEDIUMTYPE);
 	memset(env->buf, 0, RAFT_SNAPSHOT_HEAD_BYTES);
 	env->buf[RAFT_SNAPSHOT_HEAD_COPY] = 'x';
-	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) ==
-			 -EMEDIUMTYPE);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES) == -EMEDIUMTYPE);
 }
 
 /*
@@ -179,8 +177,7 @@ static inline void slot_absurd(struct slot_env *env)
 	SLOT_ABSURD(image, 5001);
 	/* The file is shorter than its header claims. */
 	raft_snapshot_head_encode(&a, env->buf);
-	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES - 1) ==
-			 -EILSEQ);
+	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES - 1) == -EILSEQ);
 	CASE_EXPECT(env, raft_snapshot_head_decode(&got, env->buf, RAFT_SNAPSHOT_HEAD_BYTES - 1) ==
 			 -EILSEQ);
 }
@@ -196,8 +193,7 @@ static inline void slot_flipped(struct slot_env *env)
 		for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++) {
 			raft_snapshot_head_encode(&a, env->buf);
 			env->buf[i * RAFT_SNAPSHOT_HEAD_COPY + at] ^= 1 << (at & 7);
-			CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf,
-								    SLOT_BYTES));
+			CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));
 			CASE_EXPECT(env, slot_equal(&got, &a));
 		}
 		raft_snapshot_head_encode(&a, env->buf);
@@ -215,8 +211,7 @@ static inline void slot_checksum(struct slot_env *env)
 
 	/* This is the standard CRC-32C check value for "123456789". */
 	CASE_EXPECT(env, crc == 0xe3069283);
-	CASE_EXPECT(env, raft_snapshot_crc(raft_snapshot_crc(0, "1234", 4), "56789", 5) ==
-			 crc);
+	CASE_EXPECT(env, raft_snapshot_crc(raft_snapshot_crc(0, "1234", 4), "56789", 5) == crc);
 	CASE_EXPECT(env, raft_snapshot_id(1, 2) == 0x100000002ULL);
 }
 
@@ -243,8 +238,7 @@ static inline void slot_sum(struct slot_env *env)
 		sum = (struct raft_snapshot_sum) {};
 		env->buf[i] ^= 1 << (i & 7);
 		CASE_EXPECT(env, raft_snapshot_sum_add(&sum, &of, 0, env->buf, 999));
-		CASE_EXPECT(env, !raft_snapshot_sum_add(&sum, &of, 999, env->buf + 999,
-							1));
+		CASE_EXPECT(env, !raft_snapshot_sum_add(&sum, &of, 999, env->buf + 999, 1));
 		env->buf[i] ^= 1 << (i & 7);
 	}
 	of.id = 0;

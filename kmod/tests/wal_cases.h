@@ -394,11 +394,14 @@ static void wal_large(struct wal_env *env)
 static void wal_largest(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 3, 1, 4, 1, RAFT_MAX_COMMAND);
+	u64 writes;
 
 	CASE_EXPECT(env, wal_case_open(env, true) == 0);
+	writes = wal_case_writes(env);
 	wal_case_submit(env, core, 0, 1, 3, 1);
 	CASE_EXPECT(env, wal_case_wait(env) && !env->errors);
 	CASE_EXPECT(env, env->reports == 1 && env->done_index == 3);
+	CASE_EXPECT(env, wal_case_writes(env) >= writes + 3);
 	wal_case_close(env);
 	CASE_EXPECT(env, wal_case_open(env, false) == 0);
 	CASE_EXPECT(env, env->loaded == 3);
@@ -597,6 +600,7 @@ static void wal_stall(struct wal_env *env)
 	raft_wal_fault(env->wal, "stall", 300 * NSEC_PER_MSEC);
 	raft_wal_fault(env->wal, "ok", 0);
 	CASE_EXPECT(env, wal_case_wait(env) && env->done_index == 1000);
+	CASE_EXPECT(env, wal_case_writes(env) < 100);
 	raft_wal_fault(env->wal, "stall", 300 * NSEC_PER_MSEC);
 	t = ktime_get_ns();
 	wal_case_submit(env, NULL, 0, 0, 0, 2);

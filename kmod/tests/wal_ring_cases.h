@@ -37,7 +37,7 @@ static void wal_full(struct wal_env *env)
 	wal_case_compact(env, last, 1);
 	CASE_EXPECT(env, wal_case_wait(env) && !env->errors);
 	CASE_EXPECT(env, env->done_index == 0 && !env->order_bad);
-	CASE_EXPECT(env, raft_wal_room(env->wal) > 90 - last);
+	CASE_EXPECT(env, raft_wal_room(env->wal) > WAL_CASE_LARGE);
 	wal_reopen(env, last, 90);
 }
 
@@ -231,11 +231,9 @@ static void wal_crash_compact(struct wal_env *env)
 		raft_wal_crash(env->wal, round & 1);
 		env->wal = NULL;
 		CASE_EXPECT(env, wal_case_open(env, false) == 0);
-		CASE_EXPECT(env, !((env->boot.base - base) % 30) &&
-			    env->boot.base - base <= 30);
+		CASE_EXPECT(env, !((env->boot.base - base) % 30) && env->boot.base - base <= 30);
 		CASE_EXPECT(env, env->boot.last_index - last <= 30);
-		CASE_EXPECT(env, env->boot.last_index ==
-			    env->boot.base + env->loaded);
+		CASE_EXPECT(env, env->boot.last_index == env->boot.base + env->loaded);
 		base = env->boot.base;
 		last = env->boot.last_index;
 		wal_case_compact(env, last - 200, 1);

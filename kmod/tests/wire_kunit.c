@@ -155,8 +155,7 @@ static void raft_wire_test_frag(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, raft_frag_add(peer, &f, 0, &msg),
 				i ? RAFT_FRAG_MORE : RAFT_FRAG_DONE);
 	}
-	if (msg)
-		KUNIT_EXPECT_EQ(test, memcmp(msg, env->buf, total), 0);
+	KUNIT_EXPECT_TRUE(test, msg && !memcmp(msg, env->buf, total));
 	kvfree(mem);
 }
 
