@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * disk_health.c - detects a disk that stays slow, and the dead disk of an idle node.
+ * disk_health.c - probes the disk of an idle node, to detect an error or a hang.
  *
  * Neither stops a node.  The probe never writes: a failed write stops a node, so a short fault of
  * shared storage would stop all the nodes of an idle group.
@@ -15,14 +15,6 @@
 #define PROBE_INTERVAL	(300 * HZ)
 #define PROBE_RETRY	(10 * HZ)
 #define PROBE_HUNG_NS	(30 * NSEC_PER_SEC)	/* enough for a disk to spin up */
-
-/*
- * Each slow write adds a multiple of its duration to a leaky bucket.  The bucket fills if such
- * writes take over a quarter of the time, and the disk stays slow while it is half full.
- */
-#define SLOW_WRITE_NS	(125 * NSEC_PER_MSEC)	/* or an eighth of a longer election timeout */
-#define SLOW_WEIGHT	4
-#define SLOW_BUCKET_NS	(60 * NSEC_PER_SEC)
 
 static bool disk_is_bad(const struct raft_disk_health *d)
 {
@@ -92,30 +84,15 @@ void raft_disk_health_stop(struct raft_disk_health *d)
 }
 
 /* The owner calls this before a publication. */
-void raft_disk_health_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
+void raft_disk_health_pass(struct raft_group_priv *p)
 {
 	struct raft_disk_health *d = &p->disk_health;
-	u64 completed, now, weight;
 
 	d->space = disk_is_bad(d) ? RAFT_SPACE_BAD_DISK : 0;
-	if (wal->last_ns < SLOW_WRITE_NS ||
-	    wal->last_ns < (u64)p->g->settings.election_timeout_ms * NSEC_PER_MSEC / 8)
-		return;
-	completed = wal->writes - !!wal->busy_ns;
-	if (completed <= d->counted_write)
-		return;
-	d->counted_write = completed;
-	/* One stall, however long, must not fill half of the bucket. */
-	weight = min_t(u64, SLOW_WEIGHT * wal->last_ns, SLOW_BUCKET_NS / 4);
-	now = ktime_get_ns();
-	WRITE_ONCE(d->slow_until, min(max(d->slow_until, now) + weight, now + SLOW_BUCKET_NS));
 }
 
-/* Return RAFT_STATUS_DISK_BAD and RAFT_STATUS_DISK_SLOW, as they apply.  Any context. */
+/* Return RAFT_STATUS_DISK_BAD or 0.  Any context. */
 u32 raft_disk_health_state(const struct raft_group *g)
 {
-	const struct raft_disk_health *d = &g->priv->disk_health;
-	bool slow = READ_ONCE(d->slow_until) > ktime_get_ns() + SLOW_BUCKET_NS / 2;
-
-	return (disk_is_bad(d) ? RAFT_STATUS_DISK_BAD : 0) | (slow ? RAFT_STATUS_DISK_SLOW : 0);
+	return disk_is_bad(&g->priv->disk_health) ? RAFT_STATUS_DISK_BAD : 0;
 }

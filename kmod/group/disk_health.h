@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * disk_health.h - detects a disk that stays slow, and the dead disk of an idle node.
+ * disk_health.h - probes the disk of an idle node, to detect an error or a hang.
  */
 #ifndef _RAFT_GROUP_DISK_HEALTH_H
 #define _RAFT_GROUP_DISK_HEALTH_H
@@ -9,29 +9,24 @@
 #include <linux/workqueue.h>
 
 struct raft_group_priv;
-struct raft_wal_stat;
 
 /**
  * struct raft_disk_health - the evidence about the disk of a log
  * @probe: tests the disk periodically, on the workqueue of fetch.c
  * @probed_writes: [@probe] the number of log writes when @probe last ran
  * @bad_from: [@probe writes] ktime ns from which the disk counts as bad, or 0; READ_ONCE()
- * @counted_write: [owner] the number of the last slow write in @slow_until
- * @slow_until: [owner writes] ktime ns at which the bucket of slow writes is empty; READ_ONCE()
  * @space: [owner] RAFT_SPACE_BAD_DISK or 0, for the core
  */
 struct raft_disk_health {
 	struct delayed_work probe;
 	u64 probed_writes;
 	u64 bad_from;
-	u64 counted_write;
-	u64 slow_until;
 	u8 space;
 };
 
 void raft_disk_health_init(struct raft_disk_health *d);
 void raft_disk_health_start(struct raft_group_priv *p);
 void raft_disk_health_stop(struct raft_disk_health *d);
-void raft_disk_health_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
+void raft_disk_health_pass(struct raft_group_priv *p);
 
 #endif /* _RAFT_GROUP_DISK_HEALTH_H */

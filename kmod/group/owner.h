@@ -20,6 +20,7 @@
 
 #include "core/raft_core.h"
 #include "disk_health.h"
+#include "disk_slow.h"
 #include "evict.h"
 #include "full.h"
 #include "fetch.h"
@@ -71,7 +72,8 @@
  * @policy: snapshots that the kernel takes by itself
  * @evict: the eviction state
  * @fetch: reads evicted entries back for @core
- * @disk_health: detects a slow or dead disk
+ * @disk_health: detects a dead disk
+ * @disk_slow: detects a slow disk
  * @log_path: where the log was at the start
  * @wal_last: counters of the log when it was closed; [g->pub_lock]
  * @st: the most recently read status of @core
@@ -115,6 +117,7 @@ struct raft_group_priv {
 	struct raft_evict evict;
 	struct raft_fetch fetch;
 	struct raft_disk_health disk_health;
+	struct raft_disk_slow disk_slow;
 	struct raft_log_path log_path;
 	struct raft_wal_stat wal_last;
 	struct raft_status st;

@@ -255,8 +255,9 @@ void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st);
 bool raft_group_log_is_deleted(struct raft_group *g);
 struct raft_wal *raft_group_take_wal(struct raft_group *g);
 
-/* disk_health.c and log_path.c: faults that are only reported */
+/* disk_health.c, disk_slow.c and log_path.c: faults that are only reported */
 u32 raft_disk_health_state(const struct raft_group *g);
+u32 raft_disk_slow_state(const struct raft_group *g);
 bool raft_log_path_changed(struct raft_group *g);
 
 /* lookup.c: reads applied entries for processes, from memory or from disk */

@@ -5,6 +5,7 @@
 #include "group/alarm.c"
 #include "group/boot.c"
 #include "group/disk_health.c"
+#include "group/disk_slow.c"
 #include "group/evict.c"
 #include "group/fence.c"
 #include "group/fetch.c"
