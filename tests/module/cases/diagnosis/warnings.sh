@@ -22,7 +22,7 @@ t_warn_files() {
 	klog_gets 'the log began with other members'
 	raft_conf g 1 Id=7
 	up_fails
-	klog_gets 'the log belongs to node 1 of group'
+	klog_gets 'the log belongs to node 1 of group .*, not to node 1 of group 0x0*7: check'
 	spoil "$log" 100
 	cluster g 1
 	klog_gets 'damaged copies of its superblock'
