@@ -38,7 +38,7 @@ static void read_ended(struct raftko *r, const struct rko_job *job, int asked)
 	}
 }
 
-/* At a thread limit, additional barrier threads would keep snapshots and sessions from starting. */
+/* At a thread limit, additional barrier threads would leave none for snapshots and sessions. */
 static void release_thread(struct rko_job *job)
 {
 	rko_job_free(job);

@@ -221,7 +221,7 @@ t_library_restore_retried() {
 }
 t "library: a restore says why it strips a session that only a retry kept open" t_library_restore_retried
 
-# The limit allows the main thread, one thread for barriers and one for snapshots.
+# The limit allows the main thread, one thread for barriers and one for sessions.
 t_library_thread_limit() {
 	use_python_package
 	cluster g 3
@@ -240,9 +240,38 @@ t_library_thread_limit() {
 		    async with raftko.Node(Total(), "total", "g") as node:
 		        await node.propose(b"1")
 		        await asyncio.gather(*(read(node, i * 0.004) for i in range(readers)))
+		        await node.session()
 		        await node.snapshot(timeout=30)
 		        await node.barrier()
 		for readers in 2, 20: asyncio.run(main(readers))
 	END
 }
-t "library: at a thread limit, overlapping barriers leave a thread for snapshots" t_library_thread_limit
+t "library: at a thread limit, overlapping barriers leave a thread for sessions, and snapshots need none" t_library_thread_limit
+
+# The temporary file takes the last descriptor, and a thread would need two more.
+t_library_descriptor_limit() {
+	use_python_package
+	cluster g 1
+	script 1 <<-'END'
+		import contextlib, logging.handlers, resource
+		warnings = logging.handlers.BufferingHandler(1000)
+		logging.getLogger().addHandler(warnings)
+		resource.setrlimit(resource.RLIMIT_NOFILE, (64, 64))
+		with raftko.BlockingNode(Total(), "total") as node:
+		    node.propose(b"1")
+		    taken = []
+		    with contextlib.suppress(OSError):
+		        while True: taken.append(os.dup(1))
+		    os.close(taken.pop())
+		    for _ in range(2):
+		        node.propose(b"1")
+		        node.snapshot()
+		        assert node.status().snapshot == node.status().applied
+		    fails(raftko.NotDone, errno.ETIMEDOUT, node.barrier, timeout=1)
+		    for fd in taken: os.close(fd)
+		    node.barrier()
+		said = [record.getMessage() for record in warnings.buffer]
+		assert said == ["cannot start a thread: Too many open files; requests may time out"], said
+	END
+}
+t "library: with one free descriptor, it warns once, and takes snapshots" t_library_descriptor_limit 1
