@@ -550,8 +550,11 @@ static void a_foreign_state_is_refused(void)
 	stored[0].position.group_id++;
 	stored[1].position.history++;
 	stored[2].position.index += 2;
-	for (int i = 0; i < 3; i++)
+	for (int i = 0; i < 3; i++) {
 		CHECK(resume(stored[i]) == -ESTALE && !nodes[1].applies);
+		/* The refused state may be the only copy. */
+		CHECK(strstr(raftko_why(nodes[1].r), "move all its files aside, and keep them"));
+	}
 }
 
 void test_storage(void)
