@@ -7,4 +7,4 @@ unit-tests libc-unit-tests: $(B)/unit/raftko_test
 $(B)/example-%: examples/%.c uapi/linux/raft.h $(B)/libraftko.so
 	$(CC) -Wall -Wextra -Werror -Iuapi -Itools/libraftko -O2 -o $@ $< \
 		-L$(B) -Wl,--as-needed,-rpath,'$$ORIGIN' -lraftko
-guest-programs: $(B)/example-total $(B)/example-total_ioctl $(B)/example-tickets $(B)/example-propose
+guest-programs: $(addprefix $(B)/example-,total total_ioctl tickets client propose)

@@ -68,7 +68,8 @@ weaken() {
 		! cmp -s "$copy" "$copy.before" || fail "this edit no longer changes $1: $script"
 	done
 	weakened=${copy%.c}
-	[[ $1 != *.c ]] || cc -w -I"$TOP/uapi" -o "$weakened" "$copy"
+	[[ $1 != *.c ]] || cc -w -I"$TOP/uapi" -I"$TOP/tools/libraftko" -o "$weakened" "$copy" \
+		-L"$RAFT_TOOLS" -Wl,--as-needed,-rpath,"$RAFT_TOOLS" -lraftko
 }
 
 # --- The driver --------------------------------------------------------------

@@ -68,6 +68,31 @@ t_total_refused() {
 }
 t "the examples never continue from the kernel's empty snapshot" t_total_refused 1
 
+client_at() { ns "$1" timeout 60 "$RAFT_TOOLS/example-client" "${@:2}"; }
+client_without_room() { client_at 1 demo >/dev/full; }
+
+# The tour has the faults, and the outcome "unknown".
+t_client_example() {
+	raft_conf demo 3
+	echo 'Witness = yes' >>"$RAFT_DIR/demo.conf"
+	raft_up demo 1 2 3
+	program=("$RAFT_TOOLS/example-total")
+	counter_at 1
+	is "$(printf '5\n\n1\0x\n2' | client_at 1 demo)" "applied: 5
+not applied: Message too long
+applied: not a number, or too large
+applied: 7" "the answers"
+	refused 2 usage client_at 1
+	is "$(client_at 1 "$(printf %099d 0)" <<<1)" "not applied: Invalid argument" "the answer for an invalid name"
+	is "$(client_at 3 demo <<<1)" "not applied: Operation not supported" "the answer on a witness"
+	refused 124 'no such group runs here' client_at 1 other <<<1
+	refused 1 'stdin: Is a directory' client_at 1 demo <"$TMP"
+	refused 1 'stdout: No space' client_without_room <<<$'1\n1'
+	is "$(total 1 0)" 8 "the total, as no command follows a lost answer"
+	kill "${counters[@]}"
+}
+t "examples/client.c: results and bad input" t_client_example
+
 has_lines() { [ "$(wc -l <"$1")" = "$2" ]; }
 
 t_tickets() {

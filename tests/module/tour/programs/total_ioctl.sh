@@ -15,7 +15,7 @@ run_counter() {
 	local rc=0
 	ns "$1" "$COUNTER" $GROUP || rc=$?
 	killed $rc || during power restore || { is_victim "$1" && during restart disk evicted; } ||
-		complain "total_ioctl.c ended with $rc on node $1"
+		complain "${COUNTER##*/} ended with $rc on node $1"
 }
 
 # A client learns of a restore from the tour, as if it were restarted.
