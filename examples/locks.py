@@ -7,7 +7,10 @@ its fencing token while it holds the lock.  The commands are:
 
     take NAME SECONDS    renew NAME TOKEN    free NAME TOKEN
 
-take and renew answer with a new token, or with "no"."""
+take and renew answer with a new token, or with "no".
+
+This suits locks of seconds or minutes.  A restart resets a replica's timers, so a lock of days
+might never expire."""
 
 import contextlib
 import json

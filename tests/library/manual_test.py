@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0
 """manual_test.py - the Python code in the manual, whose pages run.sh puts beside this file."""
 
+import errno
 import re
 import textwrap
 from pathlib import Path
 
 from harness import main
+from raftko._session import CLOSED
 
 HERE = Path(__file__).resolve().parent
 
@@ -34,6 +36,12 @@ def test_the_recipes_quote_the_examples():
     unquoted = [code for code in blocks(page) if not any(words(code) in e for e in examples)]
     assert len(blocks(page)) > 5 and len(unquoted) == 1, unquoted
     assert unquoted[0].startswith("def save(")
+
+
+def test_the_recipe_lists_the_errors_of_a_closed_session():
+    page = (HERE / "recipes.rst").read_text()
+    listed = re.search(r"``Unknown`` with ([^:]*): the session was closed", page)[1]
+    assert {getattr(errno, name) for name in re.findall(r"E[A-Z]+", listed)} == set(CLOSED)
 
 
 main(globals())
