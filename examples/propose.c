@@ -5,6 +5,7 @@
  * A real program names its group, by opening /dev/raft-NAME/log instead.
  */
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -22,9 +23,11 @@ int main(int argc, char **argv)
 	p.data = (uintptr_t)argv[1];
 	p.len = strlen(argv[1]);
 	fd = open("/dev/raft", O_RDWR);
-	/* After ETIMEDOUT, EINTR or ECANCELED, the command may still commit. */
-	if (fd < 0 || ioctl(fd, RAFT_IOC_PROPOSE, &p))
+	if (fd < 0 || ioctl(fd, RAFT_IOC_PROPOSE, &p)) {
+		if (errno == ETIMEDOUT || errno == EINTR || errno == ECANCELED)
+			err(1, "the command may still commit: /dev/raft");
 		err(1, "/dev/raft");
+	}
 	printf("committed at index %llu\n", (unsigned long long)p.index);
 	return 0;
 }

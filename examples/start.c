@@ -31,6 +31,16 @@ static int open_file(const char *path, int flags)
 	return fd;
 }
 
+/* The kernel logs the details of most errors, but nothing for these two. */
+static const char *hint(int error)
+{
+	if (error == EEXIST)
+		return "this group already runs here";
+	if (error == EADDRNOTAVAIL)
+		return "the address of NODE is not on this machine";
+	return "see dmesg";
+}
+
 static void start(bool create, int node, const struct raft_ioc_member *members, int n_members)
 {
 	/* Create files only on request: a missing log may just be in another directory. */
@@ -58,7 +68,7 @@ static void start(bool create, int node, const struct raft_ioc_member *members, 
 			err(1, "demo.log");
 	}
 	if (ioctl(dev, RAFT_IOC_START, &s))
-		err(1, "start (see dmesg)");
+		err(1, "start (%s)", hint(errno));
 }
 
 int main(int argc, char **argv)

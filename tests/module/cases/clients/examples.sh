@@ -54,8 +54,12 @@ t "examples/total.c: results, retries, restart, snapshots" t_total_c
 t_total_py() { use_python_package; program=("$TOP/examples/total.py"); counter; }
 t "examples/total.py: the same" t_total_py
 
-t_total_ioctl() { program=("$RAFT_TOOLS/example-total_ioctl" demo); counter; }
-t "examples/total_ioctl.c: the same" t_total_ioctl
+t_total_ioctl() {
+	program=(unshare -m sh -ec 'for dir in /tmp /var/tmp; do mount -o bind,ro $dir $dir; done; exec "$0" demo'
+		"$RAFT_TOOLS/example-total_ioctl")
+	counter
+}
+t "examples/total_ioctl.c: the same, without a writable temporary directory" t_total_ioctl
 
 t_total_refused() {
 	local example

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# examples.sh - start.c, once.c and follow.c with bad input, and in cases that the tour lacks.
+# examples.sh - the examples for the device with bad input, and in cases that the tour lacks.
 # machine: um
 
 start_at() { mkdir -p "$TMP/$1"; (cd "$TMP/$1" && ns "$1" "$RAFT_TOOLS/example-start" "${@:2}"); }
@@ -14,7 +14,11 @@ t_start_example() {
 	refused 2 'node2 is not an IPv4 address' start_at 1 new 1 10.77.0.1 node2
 	is "$(output ls "$TMP/1")" "" "files after the refusals"
 
+	refused 1 'the address of NODE is not on this machine' start_at 1 new 1 10.77.0.2
+	rm "$TMP"/1/demo.*
+
 	for i in 1 2 3; do start_at $i new $i "${addresses[@]}"; done
+	refused 1 'this group already runs here' start_at 1 again 1 "${addresses[@]}"
 	ctl 1 propose -q old
 	# A second "new" keeps the log.
 	start_at 1 stop
@@ -29,6 +33,19 @@ t_start_example() {
 	is "$(raft_get demo 1 leader) $(raft_get demo 2 leader)" "0 0" "the leader of two reinstalled machines"
 }
 t "examples/start.c: refusals, and no second history" t_start_example
+
+t_propose_example() {
+	local propose=$RAFT_TOOLS/example-propose
+	cluster g 2
+	refused 1 'propose: /dev/raft: Invalid argument' ns "$leader" "$propose" ''
+	pull "$leader"
+	refused 1 'may still commit: .*timed out' ns "$leader" "$propose" late-1
+	mend "$leader"
+	ctl "$leader" propose -q late-2
+	same_logs g 1 2
+	once 2 late
+}
+t "examples/propose.c: it says when a failed command may still commit" t_propose_example 2
 
 t_once_example() {
 	local once=$RAFT_TOOLS/example-once
