@@ -33,7 +33,11 @@ t_unit_wants_passive() {
 	demo 1
 	unit_file 1 app.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
 	unit_file 1 time-sync.target '[Unit]' RefuseManualStart=yes
-	up_wanting time-sync.target
+	unit_file 1 job.service '[Service]' Type=oneshot "ExecStart=sh -c 'echo ran >>$TMP/runs'"
+	up_wanting 'time-sync.target job.service'
+	until_true test -s "$TMP/runs"
+	unit_gets 1 inactive job
+	is "$(xargs <"$TMP/runs")" ran "the runs of the job"
 	is "$(output cat "$TMP/said")" "" "the warnings about a passive target"
 }
-t "up does not warn of a wanted unit that refuses a manual start" t_unit_wants_passive 1
+t "a wanted unit that refuses a manual start causes no warning, and no second run of a job" t_unit_wants_passive 1
