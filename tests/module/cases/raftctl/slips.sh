@@ -85,7 +85,7 @@ t_slip_empty_snapshot() {
 	seq -f %04000g 300 | refused 1 'log is full' propose g 1 -q --batch 50
 	! grep 'raftctl snapshot' "$TMP/err" || fail "propose recommends a command that erases the state"
 	seq 1000 | refused 1 'log is full' propose g 1 -q
-	status_says 1 'FULL .*start its state machine'
+	status_says 1 'FULL .*start its state machine or read its journal'
 	refused 2 'empty.* discards' ctl 1 snapshot g
 	succeeds_saying "state machine's state is discarded" ctl 1 snapshot g --empty
 }
