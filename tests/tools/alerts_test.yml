@@ -134,3 +134,27 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftServiceDown",job="production"}', value: 1}
           - {labels: '{alertname="RaftServiceDown",job="node",group_id="0xc"}', value: 1}
+  - name: one absent raft-etcd is a warning, and a store without any is critical
+    interval: 1m
+    input_series:
+      - {series: 'up{job="raft-etcd",instance="a"}', values: '0x20'}
+      - {series: 'up{job="raft-etcd",instance="b"}', values: '1x10 0x10'}
+      - {series: 'up{job="raft-etcd",instance="c",group="other"}', values: '1x20'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="RaftEtcdDown",severity="warning",instance="a"}', value: 1}]
+      - expr: 'count by (alertname, group, instance) (ALERTS{alertstate="firing",severity="critical"})'
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="RaftEtcdDown"}', value: 1}]
+  - name: one state machine keeps crashing, one restarts twice, and one loads for nine minutes
+    interval: 1m
+    input_series:
+      - {series: 'raft_state_machine_fit{group="demo",node="1",instance="a"}', values: '1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1x20'}
+      - {series: 'raft_state_machine_fit{group="demo",node="2",instance="b"}', values: '1 0 1 0 1x34'}
+      - {series: 'raft_state_machine_fit{group="demo",node="3",instance="c"}', values: '1 0x8 1x28'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, node) (max_over_time(ALERTS{alertstate="firing"}[35m]))'
+        eval_time: 35m
+        exp_samples: [{labels: '{alertname="RaftStateMachineDown",severity="warning",node="1"}', value: 1}]
+      - {expr: ALERTS, eval_time: 35m, exp_samples: []}
