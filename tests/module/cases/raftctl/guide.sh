@@ -148,7 +148,7 @@ t_guide_backup() {
 t "the manual: a backup prints what is shown" t_guide_backup
 
 t_guide_saved_snapshot() {
-	local total
+	local i total
 	program=("$RAFT_TOOLS/example-total")
 	cluster demo 1 -s 1M SnapshotAt=5
 	ones 5
@@ -157,9 +157,12 @@ t_guide_saved_snapshot() {
 	ctl 1 snapshot demo --save "$TMP/backup"
 	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
 	[ "$total" -gt 0 ] || fail "the copy is '$total'"
-	on_machine 2 "raftctl create demo"
+	on_machine 2 "raftctl create demo --log-size 1M" >"$TMP/token"
 	guide 2 backup "Restore a saved snapshot" 1
-	counter_at 2
-	is "$(total 2 0)" "$total" "the total after the restore"
+	for i in 3 4; do on_machine $i "raftctl join demo 10.77.0.2 <$TMP/token"; done
+	for i in 2 3 4; do
+		counter_at $i
+		is "$(total $i 0)" "$total" "the total on machine $i"
+	done
 }
-t "the manual: a copy from snapshot --save is restored" t_guide_saved_snapshot 2
+t "the manual: a copy from snapshot --save reaches all three nodes of a new group" t_guide_saved_snapshot 4
