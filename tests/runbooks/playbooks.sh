@@ -2,15 +2,22 @@
 # SPDX-License-Identifier: GPL-2.0
 # playbooks.sh - the playbooks of examples/ansible, on the machines of deployment.sh.
 
+# The controller keeps all its own files in $TMP/controller.
+controller_setup() {
+	# Ansible polls every millisecond by default, which makes simulated time crawl.
+	printf '%s\n' '[defaults]' internal_poll_interval=0.2 interpreter_python=/usr/bin/python3 \
+		"inventory=$TMP/hosts" remote_user=root "local_tmp=$TMP/controller" "log_path=$TMP/controller/log" \
+		'[ssh_connection]' pipelining=true "ssh_executable=$TOP/tests/runbooks/ssh.sh" >"$TMP/ansible.cfg"
+	printf '%s\n' '[raft]' node{1,2,3} '[raft:vars]' raft_create_options=--log-size=1M >"$TMP/hosts"
+	mkdir -p "$TMP/controller"
+	export ANSIBLE_CONFIG=$TMP/ansible.cfg ANSIBLE_HOME=$TMP/controller LC_ALL=C.UTF-8
+}
+
 # playbook NAME [OPTION...]: its output is also left in $TMP/play.
 playbook() {
 	local status=0
-	# Ansible polls every millisecond by default, which makes simulated time crawl.
-	printf '%s\n' '[defaults]' internal_poll_interval=0.2 interpreter_python=/usr/bin/python3 \
-		'[ssh_connection]' pipelining=true "ssh_executable=$TOP/tests/runbooks/ssh.sh" >"$TMP/ansible.cfg"
-	printf '%s\n' '[raft]' node{1,2,3} '[raft:vars]' raft_create_options=--log-size=1M >"$TMP/hosts"
-	ANSIBLE_CONFIG=$TMP/ansible.cfg LC_ALL=C.UTF-8 ansible-playbook -i "$TMP/hosts" -u root \
-		"$TOP/examples/ansible/$1.yml" "${@:2}" &>"$TMP/play" || status=$?
+	controller_setup
+	ansible-playbook "$TOP/examples/ansible/$1.yml" "${@:2}" &>"$TMP/play" || status=$?
 	cat "$TMP/play"
 	return $status
 }
@@ -109,3 +116,93 @@ t_playbook_repeated() {
 	etcd_is_ready 1
 }
 t "a second run of restart.yml stops at the same broken machine, and a check of one's own works" t_playbook_repeated
+
+three_voters() {
+	local i
+	machines 3
+	at 1 'raftctl create demo --log-size 1M --force' >"$TMP/token"
+	for i in 2 3; do at $i 'raftctl join demo node1' <"$TMP/token"; done
+}
+
+# rotate_and_kill N: runs rotate-key.yml, and kills it once N tasks have changed all three hosts.
+rotate_and_kill() {
+	local line output pid changes=0
+	exec {output}< <(exec setsid ansible-playbook "$TOP/examples/ansible/rotate-key.yml" -e raft_group=store -vvv 2>&1)
+	pid=$!
+	while ((changes < 3 * $1)); do
+		read -r -u "$output" line || fail "the playbook has ended after $changes changes: $(tail -n 40 "$TMP/killed")"
+		echo "$line" >>"$TMP/killed"
+		[[ $line != changed:* ]] || changes=$((changes + 1))
+	done
+	kill -KILL -- "-$pid"
+	exec {output}<&-
+}
+
+t_playbook_rotate_key() {
+	local i old term changing_tasks=8
+	note_keys() { grep -hv '^#' "$TMP"/node?/etc/store.key >>"$TMP/keys"; }
+	machines 3
+	deploy
+	controller_setup
+	# This is Ansible's default, which the playbook must override.
+	export ANSIBLE_PIPELINING=false ANSIBLE_SSH_TRANSFER_METHOD=piped
+	term=$(raft_get store 1 term)
+	watchers_start
+	for ((i = 1; i <= changing_tasks; i++)); do
+		rotate_and_kill $i
+		note_keys
+		at 3 'raftctl down store; raftctl up store; raftctl health store --programs --timeout 1m'
+		clients_write 2
+	done
+	old=$(ctl 1 show store keys)
+	playbook rotate-key -e raft_group=store -vvv
+	note_keys
+	is "$(grep -c " changed=$changing_tasks " "$TMP/play")" 3 "the hosts with as many changes as there were kills"
+	interruption 0
+	has_new_key store "$old"
+	is "$(raft_get store 1 term)" "$term" "the term"
+	for i in 1 2 3; do journal $i; done >"$TMP/journals"
+	is "$(output or_none grep -rlFf "$TMP/keys" "$TMP"/{killed,play,journals,controller})" "" "the files with a key"
+	! grep ' PUT ' "$TMP/play" || fail "tasks are written to files"
+	verify
+}
+t "rotate-key.yml survives a kill after each change, interrupts no client, and leaks no key" t_playbook_rotate_key
+
+t_playbook_rotate_absent() {
+	local old
+	three_voters
+	old=$(ctl 1 show demo keys)
+	at 1 'sed s/^Id.*// /etc/raft/demo.conf >/etc/raft/other.conf'
+	fails_with 'other.conf uses the same key file' playbook rotate-key
+	at 1 'rm /etc/raft/other.conf; cp -p /etc/raft/{demo,own}.key; sed -i s/demo.key/own.key/ /etc/raft/demo.conf'
+	fails_with 'demo.conf must have Keys' playbook rotate-key
+	at 1 'sed -i s/own.key/%g.key/ /etc/raft/demo.conf'
+	systemd_shutdown 3
+	fails_with UNREACHABLE playbook rotate-key
+	fails_with '"failed_when_result": true' playbook rotate-key --limit '!node3'
+	is "$(ctl 1 show demo keys)" "$old" "the keys after the refusals"
+
+	playbook rotate-key --limit '!node3' -e raft_absent=3
+	isnt "$(ctl 1 show demo keys)" "$old" "the keys without node 3"
+	systemd_boot 3
+	unit_gets 3 active raft@demo
+	playbook rotate-key
+	has_new_key demo "$old"
+}
+t "rotate-key.yml refuses other key files, omits a member only if told to, and repairs it later" t_playbook_rotate_absent
+
+t_playbook_setting() {
+	local i
+	set_everywhere() {
+		bash -c "$(grep -A 2 -m 1 '^    ansible ' "$TOP/Documentation/operate/tuning.rst" | sed "s/=2s/=$1/")"
+	}
+	three_voters
+	controller_setup
+	set_everywhere 3s
+	set_everywhere 2s
+	fails_with 'expected a duration' set_everywhere 2x
+	restart_machine 3
+	unit_gets 3 active raft@demo
+	for i in 1 2 3; do ctl $i showconf demo | grep -x 'ElectionTimeout = 2000ms'; done
+}
+t "the manual's Ansible commands change a setting for good, and store no mistyped value" t_playbook_setting
