@@ -11,7 +11,7 @@ import sys
 
 from group import Group
 from grpc_client import GrpcClient, messages
-from harness import DATA, END_STREAM, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE
+from harness import DATA, END_STREAM, HEADERS, PING, RST_STREAM, SETTINGS, WINDOW_UPDATE
 from harness import Http2, Threads, expect, finish, frame, grpc_message, ok, parse_metrics, wait_for
 
 MIB = 1 << 20
@@ -37,6 +37,10 @@ class Call:
         self.connection.receive_until(lambda: self.has_ended or len(self.data) == wanted)
         return self.data
 
+    def say(self, request, **fields):
+        message = grpc_message(MESSAGES[request](**fields).SerializeToString())
+        self.connection.sendall(frame(DATA, 0, self.id, message))
+
     def cancel(self):
         self.connection.sendall(frame(RST_STREAM, 0, self.id, struct.pack(">I", CANCEL)))
 
@@ -44,12 +48,16 @@ class Call:
 class Connection(Http2):
     """Flow control pauses each response until Call.read() asks for more."""
 
-    def __init__(self, client):
+    def __init__(self, client, window=WIDE_OPEN):
         super().__init__(client.address)
         self.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.calls = {}
+        self.calls, self.pongs = {}, 0
         self.set_windows(0)
-        self.sendall(frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", WIDE_OPEN)))
+        self.widen(window)
+
+    def widen(self, size):
+        """Adds to the window that all streams share."""
+        self.sendall(frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", size)))
 
     def set_windows(self, size):
         self.sendall(frame(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW_SIZE, size)))
@@ -62,6 +70,11 @@ class Connection(Http2):
             self.calls[self.stream] = Call(self)
         self.sendall(frames)
         return list(self.calls.values())[-count:]
+
+    def open_stream(self, method):
+        self.sendall(self.begin(method))
+        self.calls[self.stream] = Call(self)
+        return self.calls[self.stream]
 
     def range(self, **fields):
         return self.send_calls("Range", 1, **fields)[0].begin()
@@ -78,6 +91,14 @@ class Connection(Http2):
             elif kind == HEADERS:
                 self.calls[stream].has_begun = True
                 self.calls[stream].has_ended = bool(flags & END_STREAM)
+            elif kind == PING:
+                self.pongs += 1
+
+    def round_trip(self):
+        """Receives what the windows allow.  The reply to the first ping may overtake that data."""
+        for wanted in self.pongs + 1, self.pongs + 2:
+            self.sendall(frame(PING, 0, 0, bytes(8)))
+            self.receive_until(lambda: self.pongs == wanted)
 
     def begun(self):
         """The number of responses that have begun, once the daemon has had time for more."""
@@ -135,6 +156,56 @@ def interleaving():
                 connection.set_windows(WIDE_OPEN)
                 connection.receive_until(lambda: small.has_ended)
                 ok(len(large.data) < MIB, f"a small read overtakes a {name} of 20 MB")
+
+
+def turns():
+    """The connection's window is the bottleneck, and each finished read is replaced at once."""
+    in_flight = 30
+
+    def read_one():
+        wanted = sum(call.has_ended for call in reads) + 1
+        while sum(call.has_ended for call in reads) < wanted:
+            connection.widen(response_bytes)
+            connection.round_trip()
+        while sum(not call.has_ended for call in reads) < in_flight:
+            reads.append(connection.range(key=b"small"))
+
+    def expect_within(rounds, condition, name):
+        first = len(reads)
+        while not condition() and len(reads) - first < 10 * in_flight:
+            read_one()
+        passed = len(reads) - first
+        expect(passed <= rounds * in_flight, True,
+               f"beside {in_flight} small reads in flight, {name} waits for {passed} of them")
+
+    with Group(sys.argv[1], 1) as group:
+        node = single_node(group)
+        node.send("KV/Put", key=b"small", value=bytes(8000))
+        node.send("KV/Put", key=b"larger", value=bytes(20000))
+        lease = node.send("Lease/LeaseGrant", TTL=9000).ID
+        with Connection(node, window=1) as connection:
+            connection.set_windows(WIDE_OPEN)
+            renewals = connection.open_stream("Lease/LeaseKeepAlive")
+            watch = connection.open_stream("Watch/Watch")
+            watch.say("WatchRequest", create_request={"key": b"watched"})
+            watch.begin()
+            reads = [connection.range(key=b"small") for _ in range(in_flight)]
+            response_bytes = len(reads[0].data)
+            for _ in range(2):
+                renewals.data.clear()
+                renewals.say("LeaseKeepAliveRequest", ID=lease)
+                expect_within(2, lambda: renewals.data, "a renewal")
+                watch.data.clear()
+                node.send("KV/Put", key=b"watched")
+                expect_within(2, lambda: watch.data, "an event")
+            larger = connection.range(key=b"larger")
+            expect_within(6, lambda: larger.has_ended, "a read of several frames")
+            for call in reads[::2]:
+                call.cancel()
+            connection.widen(WIDE_OPEN)
+            connection.receive_until(lambda: all(call.has_ended for call in reads[1::2]))
+            expect({len(call.data) for call in reads[1::2]}, {response_bytes},
+                   "canceled calls give up their turns")
 
 
 def admitted_reads():
@@ -329,7 +400,7 @@ def is_listening(client):
         return not probe.connect_ex(client.address)
 
 
-for case in (interleaving, admitted_reads, limits, paused_lists):
+for case in (interleaving, turns, admitted_reads, limits, paused_lists):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()
 finish()

@@ -315,6 +315,7 @@ struct client *client_new(int fd)
 	c->socket = (struct event_source){ .fd = fd, .ready = client_ready };
 	TAILQ_INIT(&c->streams);
 	TAILQ_INIT(&c->woken);
+	TAILQ_INIT(&c->send_queue);
 	for (int kind = 0; kind < BACKLOG_KINDS; kind++)
 		TAILQ_INIT(&c->backlog[kind].blocked);
 	TAILQ_INSERT_TAIL(&clients, c, next);

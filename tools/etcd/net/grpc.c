@@ -5,6 +5,10 @@
  * A response consists of headers, length-prefixed messages, and trailers with the status.  A struct
  * stream lives exactly as long as nghttp2's stream, until on_stream_close().
  *
+ * The streams of a connection wait in its send queue, and send one DATA frame each. nghttp2's own
+ * schedulers are not fair: they either finish the oldest stream first, or keep a stream that has
+ * sent before behind all new ones, for as long as those keep coming.
+ *
  * With TLS, curl and Prometheus also choose HTTP/2.  Their requests go to http_serve().
  *
  * A web page cannot make these calls: browsers send gRPC's content type only after a preflight.
@@ -29,9 +33,6 @@
 #define WINDOW_CLIENT	16777216
 #define PARTIAL_MAX	(32 * MESSAGE_MAX)	/* total size of incomplete messages */
 #define PENDING_MAX	(4 * WAITING_MAX)
-
-/* RFC 9218's priorities came with nghttp2 1.48. Since 1.65, it interleaves only by them. */
-#define HAS_EXTPRI	(NGHTTP2_VERSION_NUM >= 0x013000)
 
 #define METADATA(n, v) { \
 	.name = (uint8_t *)(n), .namelen = strlen(n), \
@@ -102,6 +103,9 @@ static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size
 	size_t n = buffer_len(&s->body);
 
 	(void)user;
+	if (s != TAILQ_FIRST(&s->client->send_queue))
+		return NGHTTP2_ERR_DEFERRED;
+	stream_leave_send_queue(s);
 	n = n < room ? n : room;
 	if (n) {
 		memcpy(to, s->body.data + s->body.start, n);
@@ -109,8 +113,10 @@ static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size
 	}
 	if (s->ops && s->ops->encode_next)
 		body_refill(s);
-	if (buffer_len(&s->body))
+	if (buffer_len(&s->body)) {
+		stream_join_send_queue(s);
 		return n;
+	}
 	if (!s->ended)
 		return n ? (ssize_t)n : NGHTTP2_ERR_DEFERRED;
 	*flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -127,9 +133,8 @@ static void body_submit(struct stream *s, const char *status, const char *type, 
 	nghttp2_data_provider body = { .source.ptr = s, .read_callback = grpc_body };
 
 	stream_backlog_add(s, len);
-	if (s->begun)
-		nghttp2_session_resume_data(s->client->session, s->id);
-	else
+	stream_join_send_queue(s);
+	if (!s->begun)
 		session_check(s->client,
 			      nghttp2_submit_response(s->client->session, s->id, head, 2, &body));
 	s->begun = true;
@@ -188,7 +193,7 @@ static void grpc_end(struct stream *s, const struct failure *f)
 	s->refusal.code = f ? f->code : 0;
 	service.ended(s, s->refusal.code);
 	if (s->begun)
-		nghttp2_session_resume_data(s->client->session, s->id);
+		stream_join_send_queue(s);
 	else
 		session_check(s->client, status_submit(s->client->session, s->id, s));
 }
@@ -203,19 +208,6 @@ static uint32_t be32_at(const char *bytes)
 	return ntohl(number);
 }
 
-/* Lets the streams of a connection take turns, so that a large response delays no other call. */
-static void stream_interleave(nghttp2_session *session, int32_t id)
-{
-#if HAS_EXTPRI
-	static const nghttp2_extpri incremental = { NGHTTP2_EXTPRI_DEFAULT_URGENCY, .inc = true };
-
-	nghttp2_session_change_extpri_stream_priority(session, id, &incremental, true);
-#else
-	(void)session;
-	(void)id;
-#endif
-}
-
 static int on_stream_open(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
 	struct stream *s;
@@ -225,7 +217,6 @@ static int on_stream_open(nghttp2_session *session, const nghttp2_frame *frame, 
 	s = stream_new(user);
 	s->id = frame->hd.stream_id;
 	s->out = &s->body;
-	stream_interleave(session, s->id);
 	return nghttp2_session_set_stream_user_data(session, s->id, s);
 }
 
@@ -416,13 +407,32 @@ static void plain_serve(struct stream *s)
 	buffer_free(&s->in);
 }
 
+/* frame_next() takes a stream out of the send queue while the stream's window is closed. */
+static void window_changed(struct stream *s)
+{
+	if (buffer_len(&s->body) || s->ended)
+		stream_join_send_queue(s);
+}
+
+/* New settings can change the windows of all streams. */
+static void settings_changed(struct client *c)
+{
+	struct stream *s;
+
+	TAILQ_FOREACH(s, &c->streams, next)
+		window_changed(s);
+}
+
 static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
 	const struct failure none = { "the request has no message", GRPC_INTERNAL };
 	struct stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 	int error = 0;
 
-	(void)user;
+	if (frame->hd.type == NGHTTP2_SETTINGS)
+		settings_changed(user);
+	else if (frame->hd.type == NGHTTP2_WINDOW_UPDATE && s)
+		window_changed(s);
 	if (!s || (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA))
 		return 0;
 	if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
@@ -478,9 +488,6 @@ static nghttp2_session *session_new(struct client *c)
 	static const nghttp2_settings_entry settings[] = {
 		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX },
 		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_STREAM },
-#if HAS_EXTPRI
-		{ NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1 },
-#endif
 	};
 	nghttp2_session_callbacks *cb;
 	nghttp2_session *session;
@@ -572,13 +579,37 @@ static void grpc_receive(struct client *c)
 	}
 }
 
+/* Returns the id of the first stream in the send queue, or 0. */
+static int32_t first_sender(const struct client *c)
+{
+	return TAILQ_EMPTY(&c->send_queue) ? 0 : TAILQ_FIRST(&c->send_queue)->id;
+}
+
+/* Like nghttp2_session_mem_send(), but DATA frames follow the order of the send queue. */
+static ssize_t frame_next(struct client *c, const uint8_t **data)
+{
+	for (;;) {
+		int32_t id = first_sender(c);
+		ssize_t n;
+
+		if (id)
+			nghttp2_session_resume_data(c->session, id);
+		n = nghttp2_session_mem_send(c->session, data);
+		if (n || !id || nghttp2_session_get_remote_window_size(c->session) <= 0)
+			return n;
+		/* A stream that has not used its turn waits for its own window. Pass it over. */
+		if (first_sender(c) == id)
+			stream_leave_send_queue(TAILQ_FIRST(&c->send_queue));
+	}
+}
+
 static bool grpc_flush(struct client *c)
 {
 	const uint8_t *data;
 	ssize_t n;
 
 	while (buffer_len(&c->out) < FLUSH_ENOUGH) {
-		n = nghttp2_session_mem_send(c->session, &data);
+		n = frame_next(c, &data);
 		session_check(c, n);
 		if (n <= 0) {
 			/* The session is over after a GOAWAY and its last stream. */

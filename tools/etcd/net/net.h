@@ -174,6 +174,7 @@ struct backlog {
  * @by: the protocol; NULL until it is detected
  * @session: the protocol's state
  * @woken: streams that need a call of stream_turn()
+ * @send_queue: HTTP/2 streams that wait for their turn to send a frame
  * @backlog: unsent responses, by their kind
  * @waiting: bytes of requests that wait for the log
  * @partial: bytes of incomplete requests
@@ -198,7 +199,7 @@ struct client {
 	const struct protocol *by;
 	void *session;
 	struct buffer in, out;
-	struct stream_list streams, woken;
+	struct stream_list streams, woken, send_queue;
 	struct backlog backlog[BACKLOG_KINDS];
 	size_t waiting, partial, charged;
 	int64_t active_at, deadline;
@@ -227,7 +228,7 @@ struct client {
  * @id: this field and the following ones belong to grpc.c
  */
 struct stream {
-	TAILQ_ENTRY(stream) next, next_queued;
+	TAILQ_ENTRY(stream) next, next_queued, next_sender;
 	struct stream_list *queue;
 	struct client *client;
 	const struct protocol *by;
@@ -240,7 +241,7 @@ struct stream {
 	int64_t until;
 	struct method *method;
 	uint64_t started_ns;
-	bool begun, is_whole, ended, needs_leader, is_bulk;
+	bool begun, is_whole, ended, needs_leader, is_bulk, in_send_queue;
 	struct arena memory;
 
 	int32_t id;
@@ -290,6 +291,8 @@ bool clients_drained(void);
 /* stream.c */
 void http_head_free(struct http_head *h);
 struct stream *stream_new(struct client *c);
+void stream_join_send_queue(struct stream *s);
+void stream_leave_send_queue(struct stream *s);
 void stream_free(struct stream *s);
 void stream_answer(struct stream *s, struct arena *a, const struct message *m, void *message);
 void stream_end(struct stream *s, const struct failure *f);

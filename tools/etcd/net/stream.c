@@ -28,12 +28,28 @@ void http_head_free(struct http_head *h)
 	buffer_free(&h->token);
 }
 
+/* A stream that is already in the queue keeps its place. */
+void stream_join_send_queue(struct stream *s)
+{
+	if (!s->in_send_queue)
+		TAILQ_INSERT_TAIL(&s->client->send_queue, s, next_sender);
+	s->in_send_queue = true;
+}
+
+void stream_leave_send_queue(struct stream *s)
+{
+	if (s->in_send_queue)
+		TAILQ_REMOVE(&s->client->send_queue, s, next_sender);
+	s->in_send_queue = false;
+}
+
 void stream_free(struct stream *s)
 {
 	if (s->ops && s->ops->release)
 		s->ops->release(s);
 	while (!LIST_EMPTY(&s->calls))
 		service.leave(LIST_FIRST(&s->calls));
+	stream_leave_send_queue(s);
 	TAILQ_REMOVE(&s->client->streams, s, next);
 	http_head_free(&s->head);
 	buffer_free(&s->in);
