@@ -51,6 +51,7 @@ void buffer_print(struct buffer *b, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void buffer_move(struct buffer *to, struct buffer *from);
 void buffer_take(struct buffer *b, size_t len);
+void buffer_take_sent(struct buffer *b, size_t len);
 void buffer_free(struct buffer *b);
 
 static inline size_t buffer_len(const struct buffer *b)

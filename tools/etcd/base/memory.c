@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base.h"
 
@@ -14,6 +16,8 @@
 #define ALIGN		16
 /* A buffer with a larger capacity is freed when it becomes empty. */
 #define BUFFER_KEEP	65536
+/* Smaller buffers keep their pages, because malloc() will soon reuse them. */
+#define RELEASE_STEP	(8 << 20)
 
 struct arena_chunk {
 	struct arena_chunk *next;
@@ -169,6 +173,23 @@ void buffer_take(struct buffer *b, size_t len)
 	b->end = 0;
 	if (b->room > BUFFER_KEEP)
 		buffer_free(b);
+}
+
+/*
+ * Like buffer_take(), but returns the dropped bytes to the kernel, RELEASE_STEP at a time. So the
+ * unsent rest of a large response does not keep the memory of the whole response.
+ */
+void buffer_take_sent(struct buffer *b, size_t len)
+{
+	size_t from = b->start - b->start % RELEASE_STEP;
+
+	buffer_take(b, len);
+	for (; from + RELEASE_STEP <= b->start; from += RELEASE_STEP) {
+		size_t page = getpagesize(), to_boundary = -(uintptr_t)b->data % page;
+
+		/* The buffer is not aligned, so leave out the partial pages at both ends. */
+		madvise(b->data + from + to_boundary, RELEASE_STEP - page, MADV_DONTNEED);
+	}
 }
 
 void buffer_free(struct buffer *b)

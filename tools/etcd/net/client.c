@@ -183,7 +183,7 @@ void stream_backlog_take(struct stream *s, size_t len)
 
 	b->bytes -= len;
 	b->overflow -= len < b->overflow ? len : b->overflow;
-	buffer_take(&s->body, len);
+	buffer_take_sent(&s->body, len);
 	if (was_congested && buffer_len(&s->body) < OUT_ENOUGH)
 		stream_wake(s);
 }
@@ -259,7 +259,7 @@ static void client_write(struct client *c)
 		return;
 	c->active_at = now_ms;
 	server_count.sent += n;
-	buffer_take(&c->out, n);
+	buffer_take_sent(&c->out, n);
 	/* A pipelined HTTP/1.1 request may have been waiting for room in the output buffer. */
 	if (c->by->is_serial && buffer_len(&c->in))
 		client_wake(c);
