@@ -3,11 +3,16 @@
 """[SEED=N] lists.py RAFT-ETCD-SOLO [CASE...] - large responses that their clients read slowly, or
 never.  TAP on stdout."""
 
+import contextlib
 import os
 import random
+import re
+import signal
 import socket
 import struct
 import sys
+from functools import partial
+from pathlib import Path
 
 from group import Group
 from grpc_client import GrpcClient, messages
@@ -20,6 +25,7 @@ INITIAL_WINDOW_SIZE, CANCEL = 4, 8
 SEED = int(os.environ.get("SEED", 1))
 MESSAGES = messages()
 ALL = {"key": b"k", "range_end": b"l"}
+SORTED = {"key": b"k", "range_end": b"n", "sort_target": "MOD"}
 
 
 class Call:
@@ -109,9 +115,9 @@ class Connection(Http2):
 
 
 class Node(GrpcClient):
-    def __init__(self, json_client):
-        super().__init__(*json_client.address)
-        self.json = json_client
+    def __init__(self, group, number):
+        super().__init__(*group[number].address)
+        self.json, self.pid = group[number], group.pids[number]
 
     def send(self, call, **fields):
         return self.method(call)(MESSAGES[call.split("/")[-1] + "Request"](**fields), timeout=120)
@@ -122,6 +128,43 @@ class Node(GrpcClient):
     def fill(self, megabytes):
         for n in range(megabytes):
             self.send("KV/Put", key=b"k%03d" % n, value=bytes(1000000))
+
+    def put_many(self, count, size, prefix=b"k"):
+        for first in range(0, count, 100):
+            self.send("KV/Txn", success=[
+                {"request_put": {"key": prefix + b"%05d" % n, "value": bytes(size)}}
+                for n in range(first, first + 100)])
+
+    def is_streamed(self, **fields):
+        """For a response of over 3 MB."""
+        wait_for(lambda: self.gauge("buffered_bytes") < 2e6)
+        with Connection(self) as probe:
+            probe.range(**fields)
+            return self.gauge("buffered_bytes") < 3e6
+
+    def children(self):
+        return set(map(int, Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split()))
+
+    @contextlib.contextmanager
+    def stopped_child(self, connection, **fields):
+        """Yields a range and the child process that runs it, stopped before it has answered."""
+        for _ in range(100):
+            others = self.children()
+            call = connection.send_calls("Range", 1, **fields)[0]
+            while not (new := self.children() - others) and not call.has_begun:
+                connection.round_trip()
+            with contextlib.suppress(ProcessLookupError):
+                for child in new:
+                    os.kill(child, signal.SIGSTOP)
+            connection.begun()
+            if not call.has_begun:
+                break
+            call.cancel()
+        else:
+            raise TimeoutError("each child has answered before it could be stopped")
+        yield call, child
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(child, signal.SIGCONT)
 
     def revision(self):
         return self.send("KV/Range", key=b"absent").header.revision
@@ -138,10 +181,20 @@ class Node(GrpcClient):
         return grpc_message(inner.SerializeToString())
 
 
+def memory(pid, field):
+    rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
+    return int(re.search(rf"{field}: *(\d+)", rollup)[1]) * 1024
+
+
+def measurable_group():
+    """AddressSanitizer would keep freed memory."""
+    return Group(f"env ASAN_OPTIONS=quarantine_size_mb=0 {sys.argv[1]}", 1)
+
+
 def single_node(group):
     group.start(1)
     assert group.stores_format(4)
-    return Node(group[1])
+    return Node(group, 1)
 
 
 def interleaving():
@@ -226,17 +279,9 @@ def admitted_reads():
 
 
 def limits():
-    def is_streamed():
-        with Connection(node) as probe:
-            probe.range(**ALL)
-            return node.gauge("buffered_bytes") < 6e6
-
     with Group(sys.argv[1], 1) as group:
         node = single_node(group)
-        for n in range(0, 600, 100):
-            node.send("KV/Txn", success=[{"request_put": {"key": b"k%03d" % (n + i),
-                                                          "value": bytes(10000)}}
-                                         for i in range(100)])
+        node.put_many(600, 10000)
         with Connection(node) as connection:
             calls = connection.send_calls("Range", 100, **ALL)
             connection.receive_until(lambda: sum(call.has_begun for call in calls) >= 35)
@@ -253,9 +298,59 @@ def limits():
             ok(69e6 <= node.gauge("held_bytes") < 70e6, "the gauge shows its compacted versions")
             ok(node.send("Maintenance/Status").dbSize < MIB, "they count toward no quota")
             node.fill(7)
-            ok(not is_streamed(), "beyond 64 MiB of them, a new list holds none")
+            ok(not node.is_streamed(**ALL), "beyond 64 MiB of them, a new list holds none")
         wait_for(lambda: not node.gauge("held_bytes") and not node.gauge("buffered_bytes"))
-        ok(is_streamed(), "lists are streamed again when the client has left")
+        ok(node.is_streamed(**ALL), "lists are streamed again when the client has left")
+
+
+def long_lists():
+    with Group(sys.argv[1], 1) as group:
+        node = single_node(group)
+        node.put_many(21000, 300)
+        with Connection(node) as connection:
+            for name, fields in (("in key order", ALL), ("with a limit", ALL | {"limit": 20500}),
+                                 ("by revision", SORTED)):
+                ok(node.is_streamed(**fields), f"a list of over 20,000 keys {name} is streamed")
+                ok(connection.range(**fields).read() == node.encoded_whole(**fields),
+                   "it has the bytes of a whole response")
+        with Connection(node) as connection:
+            with node.stopped_child(connection, **SORTED) as (call, _):
+                for _ in range(32):
+                    connection.range(limit=16000, **ALL)
+            call.begin()
+            ok(node.gauge("buffered_bytes") > 6e6, "it is built whole if 32 others overtake it")
+        node.put_many(30000, 0, b"m")
+        ok(not node.is_streamed(**SORTED), "a child process encodes a list of small values")
+
+
+def shared_pages():
+    """The child shares the store as a snapshot's child does.  A copied page becomes its own."""
+    with measurable_group() as group:
+        node = single_node(group)
+        node.put_many(10000, 3000)
+        with (Connection(node) as connection,
+              node.stopped_child(connection, **SORTED) as (_, child)):
+            before = memory(child, "Private_Dirty")
+            call = connection.range(**ALL)
+            node.send("KV/Compact/Compaction", revision=node.revision())
+            size = len(call.read())
+            copied = memory(child, "Private_Dirty") - before
+        ok(copied < size / 4, f"beside a child process, a list of {size // MIB} MiB and a "
+           f"compaction up to its revision copy {copied // MIB} MiB")
+
+
+def half_read():
+    with measurable_group() as group:
+        node = single_node(group)
+        value = os.urandom(1000000)
+        node.send("KV/Put", key=b"k", value=value)
+        with Connection(node) as connection:
+            call = connection.send_calls("Txn", 1, success=[{"request_range": ALL}] * 50)[0].begin()
+            before = memory(node.pid, "Anonymous")
+            call.read(41 * MIB)
+            freed = before - memory(node.pid, "Anonymous")
+            ok(freed > 30 * MIB, f"reading 41 MiB of a copied response frees {freed // MIB} MiB")
+            expect(call.read().count(value), 50, "all its values arrive intact")
 
 
 class Story:
@@ -264,12 +359,14 @@ class Story:
 
     def __init__(self, group):
         self.group, self.dice = group, random.Random(SEED)
-        self.reader, self.writer = Node(group[1]), Node(group[2])
+        self.reader, self.writer = Node(group, 1), Node(group, 2)
         self.connections = [Connection(self.reader) for _ in range(2)]
         self.paused = {}
         self.format, self.compared, self.wrong = 4, 0, 0
         self.oldest = None
         self.put(range(self.KEYS))
+        # With these keys, SORTED needs a child process.
+        self.writer.put_many(2000, 0, b"m")
 
     def key(self, number):
         return b"k%03d" % number + b"-" * (number % 50 == 0) * 200
@@ -290,14 +387,17 @@ class Story:
     def pause_list(self, fields):
         self.reader.revision()  # catches up, also for a serializable list
         expected = self.reader.encoded_whole(**fields)
-        self.paused[self.dice.choice(self.connections).range(**fields)] = expected
+        call = self.dice.choice(self.connections).range(**fields)
+        self.paused[call] = expected
+        return call
 
     def begin_list(self):
         self.oldest = self.oldest or self.reader.revision()
         self.pause_list(ALL | self.dice.choice((
             {}, {"limit": self.KEYS - 20}, {"revision": self.oldest}, {"serializable": True},
             {"sort_order": "DESCEND"}, {"sort_target": "MOD"}, {"sort_target": "VALUE"},
-            {"min_mod_revision": 3}, {"key": b"\0", "range_end": b"\0"}, {"keys_only": True})))
+            {"min_mod_revision": 3}, {"key": b"\0", "range_end": b"\0"}, {"keys_only": True},
+            SORTED, SORTED | {"revision": self.oldest})))
 
     def end_list(self, call):
         self.wrong += call.read() != self.paused.pop(call)
@@ -337,6 +437,29 @@ class Story:
         self.compact()
         self.put(numbers)
 
+    def compact_in_steps(self, is_past):
+        """Compacts at a list's revision, and then at the next, which drops one of its versions."""
+        revision = self.writer.send("KV/Put", key=b"a").header.revision
+        if is_past:
+            self.put([self.KEYS - 1])
+        call = self.pause_list(ALL | {"revision": revision if is_past else 0})
+        self.put([self.KEYS - 1])
+        for step in 0, 1:
+            self.reader.send("KV/Compact/Compaction", revision=revision + step, physical=True)
+            call.read(self.dice.randrange(1, MIB))
+        self.oldest = None
+        self.end_list(call)
+
+    def overtake_child(self, event):
+        """The list may be from before or after an event that happens while a child selects it."""
+        before = self.reader.encoded_whole(**SORTED)
+        with Connection(self.reader) as connection:
+            with self.reader.stopped_child(connection, **SORTED) as (call, _):
+                event()
+                after = self.reader.encoded_whole(**SORTED)
+            self.wrong += call.read() not in (before, after)
+            self.compared += 1
+
     def revoke_lease(self):
         numbers, lease = self.some_keys(), self.writer.send("Lease/LeaseGrant", TTL=9000).ID
         self.put(numbers, lease)
@@ -367,10 +490,16 @@ def paused_lists():
             group.start(number)
         assert group.stores_format(4)
         story = Story(group)
+        # These come first, because the holds of another list would hide a missing hold.
+        races = [partial(story.compact_in_steps, is_past) for is_past in (False, True)] + [
+            partial(story.overtake_child, event)
+            for event in (story.overwrite, story.delete_and_compact, story.load_snapshot)]
+        for race in races:
+            race()
         story.pause_list(ALL)
         story.load_snapshot()
         ok(story.reader.gauge("held_bytes") > 6e6, "a list outlasts the store that it has read")
-        events = [story.load_snapshot, story.disconnect] * 2 + [
+        events = races + [story.load_snapshot, story.disconnect] * 2 + [
             story.begin_list, story.read_some, story.read_all, story.cancel, story.overwrite,
             story.compact, story.delete_and_compact, story.revoke_lease, story.read_all] * 6
         story.dice.shuffle(events)
@@ -400,7 +529,8 @@ def is_listening(client):
         return not probe.connect_ex(client.address)
 
 
-for case in (interleaving, turns, admitted_reads, limits, paused_lists):
+for case in (interleaving, turns, admitted_reads, limits, long_lists, shared_pages, half_read,
+             paused_lists):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()
 finish()

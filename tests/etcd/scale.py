@@ -101,9 +101,9 @@ class Daemon(GrpcClient):
             response = call(self.messages[f"{name}Request"](**fields).SerializeToString())
             assert len(response) > min(limit, count - first) * OBJECT_BYTES
 
-    def peak_of_lists(self, clients):
-        """The most memory while that many slow clients each read the first 10,000 keys."""
-        request = self.messages["RangeRequest"](key=b"k", range_end=b"l", limit=10000)
+    def peak_of_lists(self, clients, keys=10000):
+        """The most memory while that many slow clients each read the first keys."""
+        request = self.messages["RangeRequest"](key=b"k", range_end=b"l", limit=keys)
         window = 1 << 30
         connections = [Http2(self.address) for _ in range(clients)]
         for c in connections:
@@ -113,7 +113,7 @@ class Daemon(GrpcClient):
         peak = 0
         for _ in range(10):
             for c in connections:
-                left = 1000 * OBJECT_BYTES
+                left = keys // 10 * OBJECT_BYTES
                 while left:
                     data = c.recv(left)
                     assert data
@@ -284,6 +284,8 @@ def lists():
         before = d.memory_mib()
         added = d.peak_of_lists(6) - before
         ok(before > 80 and added <= 16, f"six concurrent lists of 30 MB add {added:.0f} MiB")
+        added = max(d.peak_of_lists(1, 30000) - before, 0)
+        ok(added <= 16, f"a list of 30,000 keys at once adds {added:.0f} MiB")
         streamed, whole = (d.total_cpu_ms(lambda: [d.read_pages(30000, 10000, in_txn)
                                                    for _ in range(3)]) for in_txn in (False, True))
         ok(streamed <= whole / 2, f"270 MB in pages of 10,000 keys take {streamed} ms of CPU time, "

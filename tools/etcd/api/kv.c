@@ -79,7 +79,9 @@ static struct response read_run(struct call *c)
 		return (struct response){ .failure = f };
 	r = op_response(&answer, &response_too_large);
 	/* With keys_only, the answer has copies instead of the store's versions. */
-	r.is_list = op->range && !op->range->keys_only;
+	if (op->range && !op->range->keys_only)
+		r.list_revision = op->range->revision > 0 ? op->range->revision :
+							    etcd.store.revision;
 	return r;
 }
 

@@ -5,11 +5,13 @@
  * A read waits while its client has unread responses, or the turn's budget is used up.  A read that
  * exceeds a whole budget runs in a child process.  fork() gives the child a consistent view of the
  * store without locks, and the child returns the encoded response through a pipe.  A child also
- * encodes a large response, unless listing.c can stream it.
+ * encodes a large response.  The exception is a list that listing.c can stream: if a child has run
+ * that read, it returns only its selection of versions.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,20 +24,26 @@
 
 /*
  * The header that a child process sends before its response. @failure points to static data, so the
- * pointer is also valid in the parent.
+ * pointer is also valid in the parent. With @is_selection, the result of listing_select() follows
+ * instead of the response.
  */
 struct report {
 	const struct failure *failure;
 	size_t len;
+	bool is_selection;
 };
 
-/* A slot for a child process; free if @pid is 0. @call is NULL while the child exits. */
+/*
+ * A slot for a child process; free if @pid is 0. @call is NULL while the child exits. The daemon
+ * still has the versions that the child sees at the revision @intact_from or later.
+ */
 struct worker {
 	struct call *call;
 	pid_t pid;
 	struct event_source pipe;
 	struct report report;
 	struct buffer response;
+	int64_t intact_from;
 };
 
 static const struct failure worker_failed = { "not enough memory for this response", 8 };
@@ -54,13 +62,24 @@ static struct worker *idle_worker(void)
 	return NULL;
 }
 
+static bool is_large(struct response r)
+{
+	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
+}
+
+static void query_retry(struct call *c)
+{
+	call_end(c, &(struct outcome){});
+}
+
 static int worker_main(struct call *c, struct response r, int fd)
 {
 	struct report report = { r.failure };
 	FILE *out = fdopen(fd, "w");
 	struct buffer b = {};
 
-	if (!r.failure)
+	report.is_selection = is_large(r) && !c->needs_copy && listing_select(c->stream, r, &b);
+	if (!r.failure && !report.is_selection)
 		stream_encode(c->stream, &c->memory, r.type, r.message, &b);
 	report.len = b.end;
 	return !out || !fwrite(&report, sizeof(report), 1, out) ||
@@ -115,14 +134,32 @@ static bool worker_read(struct worker *w)
 	return w->report.failure || (b->data && buffer_len(b) == w->report.len);
 }
 
+/* Answers the worker's call and frees it, or runs it again if its selection came too late. */
+static void worker_finish(struct worker *w)
+{
+	struct response r = { &encoded_message, &w->response, w->report.failure };
+	struct call *c = w->call;
+
+	if (!c->stream || c->stream->ended) {
+		call_free(c);
+	} else if (r.failure || !w->report.is_selection) {
+		call_respond(c, r);
+		call_free(c);
+	} else if (listing_can_start(&w->response, w->intact_from)) {
+		listing_start(c->stream, &w->response);
+		call_free(c);
+	} else {
+		/* Ask for a copy this time, or frequent compactions could starve the read. */
+		c->needs_copy = true;
+		c->in_flight = 0;
+		query_retry(c);
+	}
+}
+
 static void worker_turn(struct worker *w)
 {
 	if (w->call && (!w->call->stream || worker_read(w))) {
-		struct response r = { &encoded_message, &w->response, w->report.failure };
-
-		if (w->call->stream)
-			call_respond(w->call, r);
-		call_free(w->call);
+		worker_finish(w);
 		w->call = NULL;
 		buffer_free(&w->response);
 		event_close(&w->pipe);
@@ -130,11 +167,6 @@ static void worker_turn(struct worker *w)
 	}
 	if (!w->call && w->pid && waitpid(w->pid, NULL, WNOHANG))
 		w->pid = 0;
-}
-
-static bool is_large(struct response r)
-{
-	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
 }
 
 /*
@@ -164,9 +196,13 @@ static bool query_admit(struct call *c, bool is_bulk)
 
 static void query_respond_large(struct call *c, struct response r)
 {
-	if (!query_admit(c, true) || listing_start(c->stream, r))
+	struct buffer selection = {};
+
+	if (!query_admit(c, true))
 		return;
-	if (idle_worker())
+	if (listing_select(c->stream, r, &selection))
+		listing_start(c->stream, &selection);
+	else if (idle_worker())
 		query_respond(c, r);
 	else
 		call_move(c, &need_worker);
@@ -215,11 +251,6 @@ static void query_schedule(struct call *c, const struct outcome *o)
 		query_run(c, cost);
 }
 
-static void query_retry(struct call *c)
-{
-	call_end(c, &(struct outcome){});
-}
-
 void query_begin(struct call *c, const struct query *query, bool serializable)
 {
 	c->query = query;
@@ -240,6 +271,14 @@ void query_resume(struct stream *s)
 
 	if (c && c->queue == &congested)
 		query_retry(c);
+}
+
+/* Call this before the store drops the versions that are visible only below @revision. */
+void queries_before_drop(int64_t revision)
+{
+	for (struct worker *w = workers; w < workers + WORKERS; w++)
+		w->intact_from = MAX(w->intact_from, revision);
+	listings_hold(revision);
 }
 
 bool queries_are_runnable(void)

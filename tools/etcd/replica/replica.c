@@ -21,6 +21,12 @@
 static pid_t saver;	/* the child that writes a snapshot, or 0 */
 static int saver_file;
 
+static void before_compaction(int64_t revision)
+{
+	queries_before_drop(revision);
+	etcd.before_compaction();
+}
+
 static int apply(void *store, const struct raftko_command *c, FILE *result)
 {
 	static struct arena memory;
@@ -36,7 +42,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	 * them, but it does not run during the initial replay, and can fall behind in a catch-up.
 	 */
 	store_sweep(store, c->len / BYTES_PER_VERSION);
-	etcd.store.before_compaction = etcd.before_compaction;
+	etcd.store.before_compaction = before_compaction;
 	store_apply(store, &record, &memory, &etcd.outcome);
 	if (etcd.outcome.failure == &too_old)
 		errx(1, "entry %ju cannot be applied: %s", (uintmax_t)c->index, too_old.text);
@@ -95,6 +101,7 @@ static int load(void *store, FILE *in)
 	const char *error;
 
 	triggers_reset(s->revision);
+	queries_before_drop(INT64_MAX);
 	store_free(s);
 	store_init(s);
 	s->now = now;

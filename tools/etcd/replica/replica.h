@@ -31,14 +31,15 @@
 /**
  * struct response - a message of @type, unless @failure is set
  * @bytes: estimates its size if it may be large
- * @is_list: it is a range_answer, and each of its kvs is the first member of a struct version
+ * @list_revision: if not 0, it is a range_answer that was read at this revision, and each of its
+ *	kvs is the first member of a struct version
  */
 struct response {
 	const struct message *type;
 	void *message;
 	const struct failure *failure;
 	uint64_t bytes;
-	bool is_list;
+	int64_t list_revision;
 };
 
 /**
@@ -62,6 +63,7 @@ struct query {
  * @in_flight: requests of the library, or child processes, that refer to it
  * @error: the first error of those requests
  * @unsupported: if set, the command needs FORMAT_LIBRARY, and fails with this error otherwise
+ * @needs_copy: a child process must encode the response, because a selection came too late
  * @request: the client's message, decoded into @memory
  * @until: its deadline, by now_ms
  * @proposed_at: when its command or barrier last went to the library
@@ -80,6 +82,7 @@ struct call {
 	int in_flight, error;
 	const struct failure *unsupported;
 	const struct query *query;
+	bool needs_copy;
 	struct arena memory;
 	void *request;
 	struct command command;
@@ -111,7 +114,7 @@ struct daemon_counters {
  * @members: the group's members; updated five times a second
  * @quota: the smallest --memory of @members, which is that of @smallest_member
  * @doubtful_index: lease renewals up to this log index may have been applied late
- * @before_compaction: copied to the store's hook of that name
+ * @before_compaction: called by the store's hook of that name
  * @budget: the unused part of COST_PER_TURN
  * @confirmed_at: start time of the last successful barrier, by now_ms
  * @catching_up: no barrier has passed since the start
@@ -196,12 +199,16 @@ void serving_update(const struct raft_ioc_status *status);
 void query_begin(struct call *c, const struct query *query, bool serializable);
 void query_respond(struct call *c, struct response r);
 void query_resume(struct stream *s);
+void queries_before_drop(int64_t revision);
 bool queries_are_runnable(void);
 bool queries_have_children(void);
 void queries_turn(void);
 
 /* listing.c */
-bool listing_start(struct stream *s, struct response r);
+bool listing_select(struct stream *s, struct response r, struct buffer *selection);
+bool listing_can_start(const struct buffer *selection, int64_t intact_from);
+void listing_start(struct stream *s, struct buffer *selection);
+void listings_hold(int64_t revision);
 
 /* state.c */
 int replica_check(int result);
