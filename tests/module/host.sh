@@ -1,15 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # host.sh KERNEL [NAME...] - builds the module and runs its cases (run.sh) on KERNEL: stock,
-# stock-6.12, stock-newest, stock-rt, um or um-debug. A NAME is a function, or a file or folder of
-# cases/: t_elect, cluster/basics, cluster. TAP on stdout.
+# stock-6.12, stock-newest, stock-rt, um, um-debug or um-newest. A NAME is a function, or a file or
+# folder of cases/: t_elect, cluster/basics, cluster. TAP on stdout.
 #
-# um and um-debug boot twice: on simulated time, and on real time for the cases that need it.
+# User-mode Linux boots twice: on simulated time, and on real time for the cases that need it.
 # With TEST_FAULTS, the module has the fault hooks that some cases need.
 set -eu
 cd "$(dirname "$0")/../.."
 . tests/tap.sh
-kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|stock-rt|um|um-debug [NAME...]}
+kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|stock-rt|um|um-debug|um-newest [NAME...]}
 shift
 names=$(tests/module/plan.py named vm "$@")
 : "${names:?these are long cases: name their functions, or set TEST_LONG=1}"
@@ -27,12 +27,12 @@ boot() {
 
 if [[ $kernel == um* ]]; then
 	memory=1024 slowdown=1
-	[ "$kernel" = um ] || memory=2048 slowdown=10
+	[ "$kernel" != um-debug ] || memory=2048 slowdown=10
 	names=$(tests/module/plan.py named sim "$@")
 	# A busy loop stops simulated time and thus TEST_LIMIT, so a wall-clock limit is needed too.
 	boot "$names" -m $memory --time-travel -t $((slowdown * (120 + 15 * $(wc -w <<<"$names"))))
 	names=$(tests/module/plan.py named real "$@")
-	[ "$kernel" != um ] || memory=768
+	[ "$kernel" = um-debug ] || memory=768
 	boot "$names" -m $memory -t $limit --blank 512M
 else
 	truncate -s 512M "$out/nvme"

@@ -7,7 +7,8 @@
 #
 # The command line replaces the kernel of that line, and adds to its options.
 #
-#   KERNEL         um, um-sim (on simulated time), um-debug; in QEMU: vm or stock, stock-X, kcsan
+#   KERNEL         um, um-sim (on simulated time), um-debug, um-newest;
+#                  in QEMU: vm or stock, stock-X, kcsan
 #   --faults       the module has the fault hooks and the mutants
 #   --blank SIZE   a new disk;  --ext4 SIZE: with a file system
 #   others         go to um.sh or vm.sh
@@ -56,6 +57,7 @@ case $kernel in
 um) emulator=(um.sh) ;;
 um-sim) emulator=(um.sh --time-travel) kernel=um ;;
 um-debug) emulator=(um.sh -d) ;;
+um-newest) emulator=(um.sh --newest) ;;
 *) kernel=${kernel/#vm/stock} emulator=(vm.sh --kernel "$kernel") ;;
 esac
 [ -n "${RAFT_TOOLS:-}" ] || make -s -C "$TOP" guest-programs >&2

@@ -4,6 +4,7 @@
 #
 #   um.sh [options] SCRIPT [ARGS]
 #   -d, --debug        the kernel with KASAN, lockdep, kmemleak
+#   --newest           Debian's newest kernel, instead of 6.12
 #   -t, --timeout S    default 300
 #   -m, --mem MIB      default 512 (debug: 1024)
 #   -o, --out DIR      writable in the guest as /mnt/out
@@ -27,6 +28,7 @@ kernel=um timeout=300 mem='' noleaks='' ubd=()
 own_option() {
 	case $1 in
 	-d | --debug) kernel=um-debug ;;
+	--newest) kernel=um-newest ;;
 	--disk) ubd+=("ubd${#ubd[@]}=$(readlink -f -- "$2")") taken=2 ;;
 	--time-travel) append+=' time-travel=inf-cpu' ;;
 	--no-leaks) noleaks=1 ;;
@@ -34,7 +36,7 @@ own_option() {
 	esac
 }
 guest_arguments "$@"
-[ -n "$mem" ] || { mem=512; [ $kernel = um ] || mem=1024; }
+[ -n "$mem" ] || { mem=512; [ $kernel != um-debug ] || mem=1024; }
 
 check_paths "$out" "${TMPDIR:-}"
 paths=$("$LAB/kernel.sh" $kernel) || die "no kernel"
