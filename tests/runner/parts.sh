@@ -9,7 +9,7 @@
 
 # The step "sanitizers" runs these cases, in which stops, unloads or kills race with other work.
 SANITIZED_CASES=(t_stress t_netns_gone t_rmmod_load t_down_wakes t_sigkill t_failover t_snap_take t_device_race
-	t_lost_snapshot_evicts t_rollback)
+	t_lost_snapshot_evicts t_rollback t_snapshot_deleted_stop)
 
 # by_tier QUICK FULL [LONG]: prints the argument for the current test tier. LONG defaults to FULL.
 by_tier() { case $TIER in quick) echo "$1" ;; full) echo "$2" ;; long) echo "${3-$2}" ;; esac; }

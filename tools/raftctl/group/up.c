@@ -460,6 +460,27 @@ static int group_stop(const char *group, void *arg)
 	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
 }
 
+/**
+ * ctl_deleted_check() - refuse a stop that would destroy a deleted log or snapshot file
+ * @st: the status of the running node
+ * @has_log: the caller has found the log at its path
+ *
+ * Return: an exit code.
+ */
+int ctl_deleted_check(const struct raft_ioc_status *st, bool has_log)
+{
+	/* Before the first snapshot, the log has all the data. */
+	if (!(st->state & RAFT_STATUS_LOG_DELETED) || (has_log && !st->snapshot))
+		return CTL_OK;
+	if (has_log)
+		ctl_warn("%s: a snapshot file was deleted, so a restart would destroy it.  Save the data with raftctl backup %s FILE --local.  Then give the node a new log, or restore that backup if it is the only node",
+			 st->name, st->name);
+	else
+		ctl_warn("%s: a snapshot file or the log file was deleted, so a stop would destroy it.  Save it with raftctl backup %s FILE --local, run raftctl down %s, and repeat the command",
+			 st->name, st->name, st->name);
+	return CTL_FAILED;
+}
+
 /* Stop this node of @group.  Returns an exit code. */
 int ctl_down(const char *group, bool transfer)
 {
