@@ -2,8 +2,8 @@
 /*
  * disk_health.c - probes the disk of an idle node, to detect an error or a hang.
  *
- * Neither stops a node.  The probe never writes: a failed write stops a node, so a short fault of
- * shared storage would stop all the nodes of an idle group.
+ * Neither stops a node.  The probe writes no data: a failed write stops a node, so a short fault
+ * of shared storage would stop all the nodes of an idle group.
  */
 #include <linux/fs.h>
 #include <linux/ktime.h>
@@ -32,7 +32,7 @@ static void probe_disk(struct raft_group_priv *p, struct raft_wal *wal)
 	if (!before)
 		WRITE_ONCE(d->bad_from, ktime_get_ns() + PROBE_HUNG_NS);
 	err = raft_wal_probe(wal);
-	if (err == -ENOMEM) {
+	if (err == -EAGAIN) {
 		WRITE_ONCE(d->bad_from, before);
 		return;
 	}
