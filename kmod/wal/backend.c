@@ -19,6 +19,7 @@
 #include <linux/delay.h>
 #include <linux/fs.h>
 #include <linux/highmem.h>
+#include <linux/ioprio.h>
 #include <linux/pagemap.h>
 #include <linux/uio.h>
 
@@ -184,6 +185,12 @@ static int direct_fetch(struct raft_wal *wal, u64 pos, struct raft_wal_area *to,
 	init_sync_kiocb(&iocb, wal->file);
 	iocb.ki_pos = pos;
 	iocb.ki_flags |= IOCB_DIRECT;
+	/*
+	 * This read holds the inode's lock, for which the log's next write may wait.  On a busy
+	 * disk, mq-deadline delays a request of the idle class for ten seconds.
+	 */
+	if (IOPRIO_PRIO_CLASS(iocb.ki_ioprio) == IOPRIO_CLASS_IDLE)
+		iocb.ki_ioprio = IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, IOPRIO_NR_LEVELS - 1);
 	ret = wal->file->f_op->read_iter(&iocb, &iter);
 	if (ret < 0)
 		return (int)ret;

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# neighbours.sh - the I/O scheduling class of the thread that writes the log. `make latency`
-# measures the effect of that class.
+# neighbours.sh - the I/O scheduling classes of the log's writes and reads. `make latency` measures
+# the effect of the writes' class.
 # machine: um
 
 log_thread() { pgrep '^raft_wal/'; }
@@ -25,3 +25,25 @@ t_io_class() {
 	is "$(io_class)" "best-effort: prio 0" "the I/O class after the parameter was cleared"
 }
 t "the log is written in the real-time I/O class only on request" t_io_class 1
+
+REQUESTS=/sys/kernel/tracing/events/block/block_rq_issue
+
+# read_priorities OPTION...: reads the log under ionice, and prints the priorities of the disk's reads.
+read_priorities() {
+	: >/sys/kernel/tracing/trace
+	echo 1 >$REQUESTS/enable
+	ns 1 ionice "$@" "$RAFT_TOOLS/raftctl" tail g --no-follow >/dev/null
+	echo 0 >$REQUESTS/enable
+	sed -nE 's/.* R .* (\w+,[0-9]+,[0-9]+) \[.*/\1/p' /sys/kernel/tracing/trace | sort -u
+}
+
+t_idle_reader() {
+	grep -q ioprio $REQUESTS/format || lacking vm "I/O priority in the trace"
+	part t1 0 4
+	RAFT_LOG=/dev/mapper/t1 window_cluster 1
+	window_text old 1000 | propose g 1 -q --batch 50
+	until_true window_moved 1
+	is "$(read_priorities -c 3)" be,0,7 "the reads of an idle-class reader"
+	is "$(read_priorities -c 2 -n 1)" be,0,1 "the reads of a best-effort reader"
+}
+t "old entries are never read in the idle I/O class, which could hold up a write" t_idle_reader 1
