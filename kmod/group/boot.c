@@ -12,6 +12,7 @@
 #include <linux/ktime.h>
 #include <linux/mm.h>
 #include <linux/random.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/timekeeping.h>
 
@@ -189,6 +190,7 @@ static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 	struct raft_wal_reader *rd = raft_wal_reader_new();
 	struct boot_load l = { .p = p, .boot = boot };
 	u64 next = boot->base + 1;
+	unsigned int noio;
 	int n;
 
 	if (!rd)
@@ -197,6 +199,8 @@ static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 	l.may = max(boot->hs.commit, p->st.snapshot);
 	n = boot_floor(&l, cfg);
 	raft_wal_hold(p->g->wal);
+	/* As during recovery, reclaim must not wait for I/O that may depend on this group. */
+	noio = memalloc_noio_save();
 	while (next <= boot->last_index && n >= 0) {
 		n = raft_wal_read(p->g->wal, rd, next, BOOT_READ, U32_MAX,
 				  boot_entry, &l);
@@ -205,6 +209,7 @@ static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 		next += max(n, 0);
 		cond_resched();
 	}
+	memalloc_noio_restore(noio);
 	raft_wal_release(p->g->wal);
 	raft_wal_reader_free(rd);
 	kvfree(l.replay);

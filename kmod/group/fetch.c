@@ -12,6 +12,7 @@
  * Context: the owner thread, unless said otherwise.
  */
 #include <linux/jiffies.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 
 #include "fetch.h"
@@ -87,7 +88,11 @@ static void fetch_work(struct work_struct *work)
 	f->got = 0;
 	f->got_bytes = 0;
 	if (wal) {
+		/* A commit may depend on this read, so it must not wait for swap or writeback. */
+		unsigned int noio = memalloc_noio_save();
+
 		err = fetch_read(f, wal);
+		memalloc_noio_restore(noio);
 		raft_wal_release(wal);
 	}
 	/* -ENODATA is not an error: the entries were compacted in the meantime. */

@@ -8,7 +8,6 @@
  *
  * Context: a process or a worker, never the owner thread.  May block on the disk indefinitely.
  */
-#include <linux/sched/mm.h>
 #include <linux/slab.h>
 
 #include "internal.h"
@@ -235,14 +234,14 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
  * the caller can detect by its term.  Sequential reads need no seek.  Any other read first scans up
  * to 1/4096 of the file.
  *
- * Context: May sleep for the disk; not the owner thread.
+ * Context: May sleep for the disk; not the owner thread.  Allocates in the caller's reclaim scope,
+ *	so that a process at its cgroup's limit can swap.
  * Return: the number of entries passed to @fn; 0 if @first is not durable yet; -ENODATA if @first
  *	was compacted; -EILSEQ if the log is damaged; an I/O error; or a nonzero result of @fn.
  */
 int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 		  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx)
 {
-	unsigned int noio = memalloc_noio_save();
 	struct raft_disk_state st;
 	int ret;
 
@@ -259,7 +258,6 @@ int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 		if (ret < 0)
 			rd->log_id = 0;
 	} while (ret == -EAGAIN || (ret == -EILSEQ && rd->resumed));
-	memalloc_noio_restore(noio);
 	if (ret == -ENOENT)
 		return 0;
 	if (ret == -EILSEQ)

@@ -115,3 +115,24 @@ t_quota_prefetch() {
 		fail "the buffers are not charged: $(grep ^kernel "$cgroup/memory.stat")"
 }
 t "a reader's cgroup pays for the entries that a worker reads ahead" t_quota_prefetch 1
+
+t_quota_reader_swaps() {
+	cgroup_of 16M
+	part swap 0 96
+	mkswap -q /dev/mapper/swap
+	swapon /dev/mapper/swap
+	trap 'swapoff /dev/mapper/swap' EXIT
+	window_cluster 1
+	large 1 propose g old 10 1000000
+	until_true at_least 1 window 10
+	ns 1 "${limited[@]}" python3 -S - <<-'PYTHON'
+		import os
+		buffer = bytearray(2 << 20)
+		ballast = b"x" * (24 << 20)
+		# Each open file keeps its last entry, so each read must reclaim more memory.
+		for _ in range(4):
+		    assert os.readv(os.open("/dev/raft", os.O_RDONLY), [buffer]) >= 1000000
+	PYTHON
+	! klog_has 'oom-kill' || fail "the OOM killer has run"
+}
+realtime "a reader of old entries at its cgroup's limit swaps, and is not killed" t_quota_reader_swaps 1
