@@ -516,6 +516,7 @@ static void step_down(struct raft *r)
 
 	if (m.to)
 		raft_outbox_send(r, &m);
+	r->election.handover = m.to;
 	raft_become_follower(r, r->term, 0);
 }
 

@@ -196,6 +196,8 @@ void raft_election_campaign(struct raft *r)
  */
 void raft_election_due(struct raft *r)
 {
+	r->step.state_changed |= r->election.handover;
+	r->election.handover = false;
 	if (raft_vote_lease_active(r))
 		raft_reset_election_timer(r);
 	else
@@ -211,6 +213,7 @@ void raft_handle_timeout_now(struct raft *r)
 	if (!raft_may_campaign(r) || raft_disk_stalled(r) ||
 	    r->term >= RAFT_MAX_TERM || raft_data_loss_unproven(r))
 		return;
+	r->election.handover = true;
 	become_candidate(r, RAFT_MSG_TRANSFER);
 }
 

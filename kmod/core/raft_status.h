@@ -191,6 +191,7 @@ struct raft_status {
 	u64 config_index;	/* Index of the current configuration; 0 for the initial one. */
 	bool joint;		/* The current configuration is a joint configuration. */
 	bool quorum_full;	/* The latest leader found no quorum with room for commands. */
+	bool handover;		/* There is no leader only because a transfer is under way. */
 	u32 catching_up;	/* Leader: the future voter that a change is waiting for, or 0. */
 	u32 round;		/* Leader: the catch-up round, from 1; 0 for a joint change. */
 	/* The last node that failed to catch up and has not become a voter since, or 0. */

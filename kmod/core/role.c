@@ -74,6 +74,7 @@ void raft_set_leader(struct raft *r, u32 leader)
 	if (leader) {
 		new->id = leader;
 		new->term = r->term;
+		r->election.handover = false;
 	}
 }
 

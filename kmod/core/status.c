@@ -153,6 +153,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->config_index = r->members.conf.index;
 	st->joint = raft_is_joint(&r->members.conf);
 	st->quorum_full = r->space.quorum_full;
+	st->handover = r->election.handover && !r->failed;
 	st->given_up = r->members.given_up.subject;
 	st->given_up_why = r->members.given_up.result;
 	st->given_up_index = r->members.given_up.index;

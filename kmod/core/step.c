@@ -103,6 +103,15 @@ static void handle_old_term(struct raft *r, const struct raft_msg *m)
 }
 
 /*
+ * Does the newer term in @m come from a leadership transfer? The old leader may learn of that term
+ * from a rejected heartbeat, before its successor's vote request arrives.
+ */
+static bool is_handover(const struct raft *r, const struct raft_msg *m)
+{
+	return r->lead.transfer.sent || (m->type == RAFT_MSG_VOTE && m->flags & RAFT_MSG_TRANSFER);
+}
+
+/*
  * Adopt a newer term and become a follower (Raft 5.1). Pre-votes and their grants are exempt,
  * because their term is only proposed. A vote request is ignored while this node believes that a
  * leader is alive (thesis 4.2.3). Returns false if the message must be ignored.
@@ -116,6 +125,7 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 		return false;
 	if (raft_election_term_implausible(r, m->term))
 		return false;
+	r->election.handover = is_handover(r, m);
 	raft_become_follower(r, m->term, raft_msg_is(m, RAFT_KIND_LEADER) ? m->from : 0);
 	return true;
 }
@@ -528,7 +538,7 @@ static u64 next_deadline(const struct raft *r)
 		at = min(at, r->lead.heartbeat_deadline);
 		return min(at, r->lead.quorum_deadline);
 	}
-	if (raft_may_campaign(r))
+	if (raft_may_campaign(r) || r->election.handover)
 		at = min(at, r->election.deadline);
 	at = min(at, raft_leader_expiry(r));
 	at = min(at, raft_bootstrap_deadline(r));

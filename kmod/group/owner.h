@@ -62,6 +62,8 @@
  * @flows_at: jiffies when the statistics of the transfers were last published
  * @seeded_at: jiffies when @core last got random bits
  * @self_check_at: ktime ns of the next raft_self_check(), or U64_MAX once a check has failed
+ * @told_leader: the leader that the kernel log named last, or 0 once its loss is logged
+ * @told_term: the term of @told_leader
  * @slow_told_at: ktime ns of the last warning about a slow disk, or 0
  * @drop_quiet_until: earliest time of the next warning that the gate drops a group's packets
  * @lapses_told: number of gate lapses already logged or suppressed
@@ -106,6 +108,8 @@ struct raft_group_priv {
 	u64 flows_at;
 	u64 seeded_at;
 	u64 self_check_at;
+	u32 told_leader;
+	u64 told_term;
 	u64 slow_told_at;
 	u64 drop_quiet_until;
 	u64 lapses_told;

@@ -25,6 +25,42 @@ t_lost_leader_logged() {
 }
 t "the kernel log says once when a node has lost its leader" t_lost_leader_logged
 
+t_handover_not_lost() {
+	local old
+	cluster g 5
+	ctl 1 transfer g $((leader % 5 + 1))
+	old=$(raft_wait_leader g 1 2 3 4 5)
+	ctl "$old" down g
+	sleep 10
+	raft_up g "$old"
+	leader=$(raft_wait_leader g 1 2 3 4 5)
+	member "$leader" demote "$leader"
+	sleep 10
+	is "$(lost_leaders .)" 0 "lost leaders after a transfer, a stop and a demotion"
+	old=$(raft_wait_leader g 1 2 3 4 5)
+	ctl "$old" down g --no-transfer
+	klog_gets "has lost its leader: node $old led"
+}
+t "a hand-over logs no lost leader, but a stop without one does" t_handover_not_lost 5
+
+# The successor's disk hangs, so it cannot store its own vote.
+t_handover_fails() {
+	local term
+	part t2 0 1
+	raft_conf g 2
+	raft_up g 1
+	ctl 2 up "$RAFT_DIR/g.conf" --node 2 --log /dev/mapper/t2
+	until_true ctl 1 transfer g 1
+	sleep 10
+	term=$(raft_get g 1 term)
+	dmsetup suspend --noflush --nolockfs t2
+	trap 'dmsetup resume t2' EXIT
+	! ctl 1 transfer g 2 || fail "the transfer has succeeded"
+	klog_gets "node 1 has lost its leader: node 1 led in term $term\$"
+	klog_gets "node 2 has lost its leader: node 1 led in term $term\$"
+}
+t "a hand-over that leaves no leader is logged as a lost leader" t_handover_fails 2
+
 tail_from() { ctl "$1" tail --no-follow --from "$2"; }
 
 t_tail_beyond_end() {
