@@ -17,6 +17,7 @@
 #include <linux/blkdev.h>
 #include <linux/dcache.h>
 #include <linux/delay.h>
+#include <linux/fadvise.h>
 #include <linux/fs.h>
 #include <linux/highmem.h>
 #include <linux/ioprio.h>
@@ -147,6 +148,21 @@ static int direct_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 }
 
 /*
+ * One bad sector fails a whole large folio, so the scan's retry of each block would read that
+ * sector again, and fail.  Drop the folios of a failed read, and end the read-ahead that creates
+ * large ones.  On tmpfs, the page cache is the only copy of the data.
+ */
+static void use_single_pages(struct raft_wal *wal, u64 pos, u32 len)
+{
+	struct address_space *pages = wal->host->i_mapping;
+
+	if (!mapping_can_writeback(pages))
+		return;
+	vfs_fadvise(wal->file, 0, 0, POSIX_FADV_RANDOM);
+	invalidate_inode_pages2_range(pages, pos / PAGE_SIZE, (pos + len - 1) / PAGE_SIZE);
+}
+
+/*
  * Read through the page cache, even if the file was opened with O_DIRECT.  Recovery does this after
  * invalidating the cache and before the first write.
  */
@@ -163,6 +179,8 @@ static int file_read(struct raft_wal *wal, u64 pos, void *buf, u32 len)
 	iocb.ki_flags &= ~IOCB_DIRECT;
 	while (iov_iter_count(&iter)) {
 		ret = wal->file->f_op->read_iter(&iocb, &iter);
+		if (ret == -EIO)
+			use_single_pages(wal, pos, len);
 		if (ret < 0)
 			return (int)ret;
 		if (!ret)

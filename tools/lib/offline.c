@@ -25,11 +25,18 @@ struct pass {
 static int pass_read(void *ctx, u64 pos, void *buf, u32 len)
 {
 	struct pass *p = ctx;
+	int err;
 
 	if (p->progress)
 		p->progress(min(p->done, p->size), p->size);
 	p->done += len;
-	return raft_pread(p->fd, pos, buf, len);
+	err = raft_pread(p->fd, pos, buf, len);
+	/* One bad sector fails a whole large folio.  Make the scan's retry read single pages. */
+	if (err == -EIO) {
+		posix_fadvise(p->fd, 0, 0, POSIX_FADV_RANDOM);
+		posix_fadvise(p->fd, 0, 0, POSIX_FADV_DONTNEED);
+	}
+	return err;
 }
 
 static int pass_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)

@@ -1,12 +1,15 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# filesystems.sh - a log's mtime (for backups), other sector sizes, and copy-on-write file systems.
+# filesystems.sh - a log's mtime (for backups), other sector sizes, and bad sectors, on ext4, XFS
+# and btrfs.
 # machine: vm
 
-# mounted TYPE MIB: creates a file system, mounts it at /mnt/tfs, and points RAFT_LOG there.
+# mounted TYPE MIB [OPTION...]: mounts a new file system at /mnt/tfs, and points RAFT_LOG there.
 mounted() {
+	modprobe -q "$1" || lacking um "$1"
+	type -P "mkfs.$1" || lacking installed "mkfs.$1"
 	part fs 0 "$2"
-	"mkfs.$1" -q /dev/mapper/fs
+	"mkfs.$1" -q "${@:3}" /dev/mapper/fs
 	mkdir -p /mnt/tfs
 	mount -t "$1" /dev/mapper/fs /mnt/tfs
 	# shellcheck disable=SC2034 # raft_conf uses it
@@ -46,7 +49,6 @@ t_larger_sectors() {
 t "a log that moves to larger sectors opens with a warning" t_larger_sectors 1
 
 t_btrfs_full() {
-	modprobe -q btrfs || lacking um btrfs
 	mounted btrfs 128
 	cluster g 1 -s 4M
 	grep -q 'copy-on-write' "$RAFT_DIR/up.err" || fail "raftctl up does not warn"
@@ -56,3 +58,70 @@ t_btrfs_full() {
 	large 1 propose g a 20 100000
 }
 t "a log on btrfs goes on when the file system is full" t_btrfs_full 1
+
+t_xfs_restart() {
+	mounted xfs 300
+	cluster g 1 -s 4M
+	lines a 50 | propose g 1 -q
+	raft_down g 1
+	umount /mnt/tfs
+	mount /dev/mapper/fs /mnt/tfs
+	raft_up g 1
+	lines b 50 | propose g 1 -q
+	same_logs g 1
+	once 50 a
+	once 50 b
+}
+t "a log on XFS survives a restart and a new mount" t_xfs_restart 1
+
+# break_block N MIB: makes the log's Nth block of 4 KiB unreadable, on a file system of this size.
+break_block() {
+	local disk sector
+	disk=$(the_disk)
+	cmp -n 4096 -i $(($1 * 4096)):0 /mnt/tfs/log /dev/zero || fail "block $1 is in use"
+	echo THE-MARK | dd of=/mnt/tfs/log bs=4096 seek="$1" conv=notrunc,sync status=none
+	umount /mnt/tfs
+	sector=$(($(LC_ALL=C grep -Fzaob -m 1 THE-MARK /dev/mapper/fs | cut -d: -f1) / 512))
+	dmsetup create bad --table '0 8 error'
+	# The device bad lies beneath fs, so the cleanup must remove fs first.
+	echo fs >>"$TMP/mapped"
+	dmsetup load fs <<-TABLE
+		0 $sector linear $disk 0
+		$sector 8 linear /dev/mapper/bad 0
+		$((sector + 8)) $(($2 * 2048 - sector - 8)) linear $disk $((sector + 8))
+	TABLE
+	dmsetup resume fs
+	mount /dev/mapper/fs /mnt/tfs
+}
+
+failed_reads() { awk '{ print $1 }' "/sys/dev/block/$(dmsetup info -c --noheadings -o major,minor bad)/stat"; }
+
+# bad_sector_on TYPE MIB [OPTION...]: an unused block just behind the last entry becomes unreadable.
+# The log is long enough for the read-ahead to reach large folios, where the kernel has them.
+bad_sector_on() {
+	local before reads
+	mounted "$@"
+	cluster g 1 -s 8M SnapshotAt=100
+	large 1 propose g a 70 100000
+	raft_down g 1
+	break_block 1758 "$2"
+	"$RAFT_TOOLS/raftdump" --check /mnt/tfs/log
+	before=$(failed_reads)
+	raft_up g 1
+	reads=$(($(failed_reads) - before))
+	echo "$1: $before failed reads in raftdump, and $reads in the start" >>"$TMP/remarks"
+	! klog_has 'damaged|lost' || fail "intact entries count as lost"
+	ctl 1 read g
+	is "$(large 1 list g | wc -l)" 70 "the commands"
+	# The start scans the log up to eleven times, to rule out a passing fault.
+	((before <= 8 && reads >= 1 && reads <= 11 * 8)) || fail "the bad sector was read too often, or never"
+}
+
+t_bad_sector_ext4() { bad_sector_on ext4 32 -b 4096; }
+t "a bad sector on ext4 costs no intact entry, and few reads" t_bad_sector_ext4 1
+
+t_bad_sector_xfs() { bad_sector_on xfs 300; }
+t "a bad sector on XFS costs no intact entry, and few reads" t_bad_sector_xfs 1
+
+t_bad_sector_btrfs() { bad_sector_on btrfs 128; }
+t "a bad sector on btrfs costs no intact entry, and few reads" t_bad_sector_btrfs 1
