@@ -33,7 +33,6 @@ t "a stop and a start change the log's time" t_log_times 1
 
 t_larger_sectors() {
 	local small large
-	modprobe loop
 	truncate -s 1M "$TMP/log"
 	small=$(losetup --find --show --sector-size 512 "$TMP/log")
 	RAFT_LOG=$small cluster g 1
@@ -74,6 +73,15 @@ t_xfs_restart() {
 }
 t "a log on XFS survives a restart and a new mount" t_xfs_restart 1
 
+# A mark is the simplest way to find a block of a file on every file system's disk.
+marked_sector() {
+	python3 -S - <<-'PYTHON'
+		disk = open("/dev/mapper/fs", "rb", buffering=1 << 20)
+		blocks = enumerate(iter(lambda: disk.read(4096), b""))
+		print(next(8 * n for n, block in blocks if block.startswith(b"THE-MARK")))
+	PYTHON
+}
+
 # break_block N MIB: makes the log's Nth block of 4 KiB unreadable, on a file system of this size.
 break_block() {
 	local disk sector
@@ -81,9 +89,11 @@ break_block() {
 	cmp -n 4096 -i $(($1 * 4096)):0 /mnt/tfs/log /dev/zero || fail "block $1 is in use"
 	echo THE-MARK | dd of=/mnt/tfs/log bs=4096 seek="$1" conv=notrunc,sync status=none
 	umount /mnt/tfs
-	sector=$(($(LC_ALL=C grep -Fzaob -m 1 THE-MARK /dev/mapper/fs | cut -d: -f1) / 512))
-	dmsetup create bad --table '0 8 error'
-	# The device bad lies beneath fs, so the cleanup must remove fs first.
+	sector=$(marked_sector)
+	# The error target keeps no statistics, so a second device counts its reads.
+	dmsetup create error --table '0 8 error'
+	dmsetup create bad --table '0 8 linear /dev/mapper/error 0'
+	# Both lie beneath fs, so the cleanup must remove fs first.
 	echo fs >>"$TMP/mapped"
 	dmsetup load fs <<-TABLE
 		0 $sector linear $disk 0

@@ -34,7 +34,7 @@ read_priorities() {
 	echo 1 >$REQUESTS/enable
 	ns 1 ionice "$@" "$RAFT_TOOLS/raftctl" tail g --no-follow >/dev/null
 	echo 0 >$REQUESTS/enable
-	sed -nE 's/.* R .* (\w+,[0-9]+,[0-9]+) \[.*/\1/p' /sys/kernel/tracing/trace | sort -u
+	sed -nE 's/.* RS? .* (\w+,[0-9]+,[0-9]+) \[.*/\1/p' /sys/kernel/tracing/trace | sort -u
 }
 
 t_idle_reader() {
