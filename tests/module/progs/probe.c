@@ -730,6 +730,21 @@ static int do_status(char **argv)
 	return 0;
 }
 
+/* deleted-until-stop GROUP: the status reports a deleted file until a stop has released it. */
+static int do_deleted_until_stop(char **argv)
+{
+	struct pollfd end = { .fd = attach(argv[0], O_RDONLY) };
+	struct raft_ioc_status st;
+
+	CHECK(!raft_ioc_status(end.fd, &st, NULL) && st.state & RAFT_STATUS_LOG_DELETED);
+	fputs("ready\n", stderr);
+	alarm(60);
+	while (st.state & RAFT_STATUS_LOG_DELETED)
+		CHECK(!raft_ioc_status(end.fd, &st, NULL));
+	CHECK(poll(&end, 1, 0) == 1);
+	return 0;
+}
+
 static const struct {
 	const char *name;
 	int args;
@@ -764,6 +779,7 @@ static const struct {
 	{ "applied", 1, do_applied },
 	{ "beside", 1, do_beside },
 	{ "status", 1, do_status },
+	{ "deleted-until-stop", 1, do_deleted_until_stop },
 	{ "fence", 1, probe_fence },
 	{ "fit", 1, probe_fit },
 	{ "gate", 2, probe_gate },
