@@ -199,7 +199,8 @@ void ctl_warn_of_storage(const struct raft_conf *conf, const char *path, uint32_
 	fstat(fd, &st);
 	fstatfs(fd, &fs);
 	if (S_ISBLK(st.st_mode))
-		warning(conf, "a block device is flushed after each write: prefer ext4 or XFS");
+		warning(conf,
+			"on older kernels such as 6.12, a block device is flushed after each write: prefer ext4 or XFS");
 	else if (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC)
 		warning(conf, "%s is in memory, so the log does not survive a reboot", path);
 	else if (raft_logfile_is_copy_on_write(fd))

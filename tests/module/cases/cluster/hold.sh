@@ -122,7 +122,11 @@ t_hold_flushes() {
 	modprobe dm_mod
 	dmsetup create raw --table "0 2048 linear $NVME 0"
 	count_flushes /dev/mapper/raw
-	[ "$flushes" -ge 50 ] || fail "a block device needs only $flushes flushes: update the manual"
+	case $(uname -r) in
+	6.1.* | 6.12.*) [ "$flushes" -ge 50 ] || fail "a block device needs only $flushes flushes: update the manual" ;;
+	6.* | 7.[0-2].*) ;;	# The manual makes no claim about these.
+	*) [ "$flushes" -lt 10 ] || fail "a block device needs $flushes flushes: update the manual" ;;
+	esac
 	until_true dmsetup remove raw
 	mkfs.ext4 -q -F $NVME 16M
 	mkdir -p /mnt/tnvme
@@ -130,7 +134,7 @@ t_hold_flushes() {
 	count_flushes /mnt/tnvme/log
 	[ "$flushes" -lt 10 ] || fail "a file on ext4 needs $flushes flushes"
 }
-realtime "with FUA, a log on ext4 needs no flushes, but a log on the device does" t_hold_flushes 1
+realtime "with FUA, a log on ext4 needs no flushes, but on older kernels a log on the device does" t_hold_flushes 1
 
 thread_priorities() { ps -o cls=,rtprio= -p "$(pgrep -d, '^raft(_wal)?/')" | sort | uniq -c | xargs; }
 
