@@ -149,7 +149,6 @@ t "a small log takes whatever fits, and is not called full while it commits" t_s
 
 t_no_snapshot_files() {
 	local disk
-	modprobe loop
 	truncate -s 1M "$TMP/small"
 	disk=$(losetup --find --show "$TMP/small")
 	RAFT_LOG=$disk cluster g 1

@@ -44,7 +44,6 @@ t_warn_files() {
 	raft_up g 1
 	klog_gets 'is damaged in its .* and is not used'
 	raft_down g 1
-	modprobe loop
 	# A log on a block device has no snapshot files by default.
 	refused 1 . ctl 1 up "$RAFT_DIR/g.conf" --node 1 --log "$(losetup --find --show "$log")"
 	klog_gets 'and the start named no snapshot files'
