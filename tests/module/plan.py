@@ -7,6 +7,7 @@
     plan.py files TIER MACHINE         a line for each file that has such cases
     plan.py named MACHINE [NAME...]    these functions, files or folders of cases/; default: all
     plan.py installed [NAME...]        a line for each, with the reason if installed.sh must skip it
+    plan.py awake [NAME...]            a line for each, with a reason if it needs simulated time
     plan.py left                       how many cases the quick tier leaves to the others
 
 MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU).
@@ -33,6 +34,8 @@ QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_down_wakes"}
 QUICK_UM = {"t_elect", "t_readme", "t_etcd", "t_total_c"}
 # These pass without fault hooks, but test more with them.
 OPTIONAL_HOOKS = {"t_gate", "t_lead_trouble"}
+# Seconds that a case may sleep on the newest kernel in QEMU.
+MAX_REAL_SLEEP = 120
 
 # A case is left out of make check-installed if it, or a function that it calls, has such text.
 WHOLE_MACHINE = {
@@ -185,7 +188,7 @@ def is_library(path: Path) -> bool:
     return not path.read_text().startswith("#!")
 
 
-def reason_to_skip(case: Case) -> str:
+def source_with_helpers(case: Case) -> str:
     files = [path for path in sorted(TOP.glob("tests/module/*.sh")) if is_library(path)]
     files.append(TOP / f"tests/module/cases/{case.file}.sh")
     bodies = functions("".join(path.read_text() for path in files))
@@ -197,6 +200,19 @@ def reason_to_skip(case: Case) -> str:
         without_messages = re.sub(r'"[\w ,.:\'-]*"|fail ".*"', "", text)
         words = set(re.findall(r"(?<![$\w/-])\w+(?![\w=-])", without_messages))
         pending = words & bodies.keys() - seen
+    return text
+
+
+def reason_to_simulate(case: Case) -> str:
+    # Only a sleep on a line of its own counts, because sleep also stands in for services.
+    seconds = sum(map(int, re.findall(r"(?m)^\t+sleep (\d+)$", source_with_helpers(case))))
+    if case.clock() == "real" or seconds <= MAX_REAL_SLEEP:
+        return ""
+    return f"it sleeps for {seconds} s or more, so it runs only on simulated time"
+
+
+def reason_to_skip(case: Case) -> str:
+    text = source_with_helpers(case)
     for reason, pattern in WHOLE_MACHINE.items():
         if re.search(pattern, text):
             return f"it {reason}"
@@ -232,9 +248,10 @@ def main() -> None:
             return
         case ["named", "sim" | "real" | "vm" as machine, *names]:
             cases = named(cases, machine, {short_name(name) for name in names})
-        case ["installed", *names]:
+        case ["installed" | "awake" as kind, *names]:
+            reason = reason_to_skip if kind == "installed" else reason_to_simulate
             for case in named(cases, "vm", {short_name(name) for name in names}):
-                print(case.name, reason_to_skip(case))
+                print(case.name, reason(case))
             return
         case ["left"]:
             print(left_by_quick(cases))

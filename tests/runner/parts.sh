@@ -30,6 +30,7 @@ parts_of() {
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
 	*:first-run) by_tier foreign foreign 'foreign bare busybox' ;;
+	*:poweroff) echo ext4 xfs ;;
 	*:keepalived) echo switch_over gateway ;;
 	*:containers) echo service podman ;;
 	*:server) echo packages image install upgrade kernel source ;;
@@ -41,6 +42,8 @@ parts_of() {
 	quick:runbooks) echo reboot restore ;;
 	quick:*) ;;
 	*:runbooks) grep -ohP '^t ".*" t_\K\w+' tests/runbooks/*.sh ;;
+	*:cases-newest) tests/module/plan.py files long sim ;;
+	*:cases-newest-vm) tests/module/plan.py files long vm ;;
 	*:cases-*) tests/module/plan.py files "$TIER" "${1#cases-}" ;;
 	full:histories) echo log address ;;
 	esac
@@ -57,6 +60,7 @@ files_of_cases() { grep -lwF -f /dev/stdin tests/module/cases/*/*.sh; }
 case_files_of() {
 	case $1 in
 	cases-*) echo "tests/module/cases/$2.sh" ;;
+	idle-ext4) echo tests/module/cases/diagnosis/read_only.sh ;;
 	old-tests) printf '%s\n' tests/module/cases/*/*.sh ;;
 	sanitizers) printf '%s\n' "${SANITIZED_CASES[@]}" | files_of_cases ;;
 	tool-mutants) mutants_of "$2" | grep -owE 't_\w+' | files_of_cases ;;

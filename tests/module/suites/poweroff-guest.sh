@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# poweroff-guest.sh ROUND - runs in the guest of poweroff.sh. It starts three nodes on the disk, and
-# checks their logs against all acknowledgments of earlier rounds. It then proposes on all nodes
+# poweroff-guest.sh ROUND FSTYPE - runs in the guest of poweroff.sh. It starts three nodes on the disk,
+# and checks their logs against all acknowledgments of earlier rounds. It then proposes on all nodes
 # until the power fails, or exits if LAST is set.
 #
 # A stream is one writer that proposes one line at a time. After K acknowledgments, the log must
@@ -15,7 +15,7 @@ TMP=/run/t RAFT_DIR=/lab/raft
 export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
-round=$1
+round=$1 type=$2
 STREAMS=6
 
 # Log the progress, so that poweroff.sh can report where this machine got stuck.
@@ -24,7 +24,8 @@ stage() { echo "stage: $*"; }
 start() {
 	mkdir -p "$TMP"
 	stage mount
-	mount -t ext4 /dev/vda /lab
+	modprobe "$type"
+	mount -t "$type" /dev/vda /lab
 	mkdir -p "$RAFT_DIR"
 	stage network
 	lab_net_up 3

@@ -3,7 +3,7 @@
 # poweroff.sh - repeatedly cuts the power at a random moment under load, on the same disk. Every
 # acknowledged command must survive exactly once on every node. TAP on stdout.
 #
-#   [ROUNDS=3] [SEED=N] poweroff.sh
+#   [ROUNDS=3] [SEED=N] poweroff.sh [ext4|xfs]
 #
 # raftctl prints the acknowledgments to the host (through /mnt/out), where they survive the power
 # failure. poweroff-guest.sh compares the log with them after the next boot.
@@ -13,7 +13,7 @@ cd "$(dirname "$0")/../../.."
 . tests/tap.sh
 # shellcheck source=tools/lab/lib.sh
 . tools/lab/lib.sh
-ROUNDS=${ROUNDS:-3}
+type=${1:-ext4} ROUNDS=${ROUNDS:-3}
 RANDOM=${SEED:=$$}
 echo "# SEED=$SEED"
 tmp=$(mktemp -d)
@@ -34,12 +34,12 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 mkdir "$tmp/out"
 truncate -s 512M "$tmp/disk.img"
-mkfs.ext4 -q -F "$tmp/disk.img"
+"mkfs.$type" -q "$tmp/disk.img"
 
 # boot ROUND LAST: boot, and wait until the guest has checked earlier rounds and proposes again.
 boot() {
 	tools/lab/boot.sh --disk "$tmp/disk.img" -o "$tmp/out" --pidfile "$tmp/pid" -e "LAST=$2" \
-		tests/module/suites/poweroff-guest.sh "$1" >"$tmp/log" 2>&1 &
+		tests/module/suites/poweroff-guest.sh "$1" "$type" >"$tmp/log" 2>&1 &
 	vm=$!
 	until [ -e "$tmp/out/running.$1" ]; do
 		kill -0 $vm 2>/dev/null || break
