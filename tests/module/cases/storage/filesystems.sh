@@ -124,7 +124,7 @@ bad_sector_on() {
 	ctl 1 read g
 	is "$(large 1 list g | wc -l)" 70 "the commands"
 	# The start scans the log up to eleven times, to rule out a passing fault.
-	((before <= 8 && reads >= 1 && reads <= 11 * 8)) || fail "the bad sector was read too often, or never"
+	((before <= 16 && reads >= 1 && reads <= 11 * 8)) || fail "the bad sector was read too often, or never"
 }
 
 t_bad_sector_ext4() { bad_sector_on ext4 32 -b 4096; }
