@@ -28,7 +28,7 @@ kernel=um timeout=300 mem='' noleaks='' ubd=()
 own_option() {
 	case $1 in
 	-d | --debug) kernel=um-debug ;;
-	--newest) kernel=um-newest ;;
+	--newest) kernel=um-newest append+=' seccomp=auto' ;;	# Page faults cost less than with ptrace.
 	--disk) ubd+=("ubd${#ubd[@]}=$(readlink -f -- "$2")") taken=2 ;;
 	--time-travel) append+=' time-travel=inf-cpu' ;;
 	--no-leaks) noleaks=1 ;;
