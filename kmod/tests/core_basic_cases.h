@@ -50,7 +50,10 @@ static inline void case_elects_and_commits_noop(struct raft_case_env *env)
 	}
 }
 
-/* A node sends no vote request and no vote until its own vote is durable (pitfall 3). */
+/*
+ * A candidate sends no vote request, and a voter sends no reply, until the vote that it has cast is
+ * durable (pitfall 3 in pitfalls.rst).
+ */
 static inline void case_vote_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
@@ -74,7 +77,10 @@ static inline void case_vote_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 }
 
-/* A node counts toward committing an entry only once its copy is durable (pitfalls 17, 18). */
+/*
+ * A node counts toward committing an entry only once its copy is durable (pitfalls 17, 18 in
+ * pitfalls.rst).
+ */
 static inline void case_ack_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -96,7 +102,10 @@ static inline void case_ack_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
 }
 
-/* A write completion with the wrong term does not make an entry durable (pitfall 17). */
+/*
+ * A write completion with the wrong term does not make an entry durable (pitfall 17 in
+ * pitfalls.rst).
+ */
 static inline void case_persisted_with_wrong_term(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -145,12 +154,15 @@ static inline void case_forward_twice(struct raft_case_env *env)
 	case_deliver(c, &copy);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 1)->last == 2);
-	/* The leader does not append a proposal whose serial number leaves a gap. */
+	/*
+	 * Each node numbers its proposals consecutively.  The leader does not append a proposal
+	 * whose serial number skips ahead.
+	 */
 	copy.m.serial = 5;
 	copy.entries[0].serial = 5;
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, case_status(c, 1)->last == 2);
-	/* The leader does not append a proposal whose origin differs from its sender. */
+	/* The leader does not append a proposal that node 3 forwards in the name of node 2. */
 	copy.m.serial = 2;
 	copy.entries[0].serial = 2;
 	copy.entries[0].origin = 2;
@@ -158,7 +170,10 @@ static inline void case_forward_twice(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->last == 2);
 }
 
-/* A proposal is refused if its size is invalid, too much is uncommitted, or the log is full. */
+/*
+ * A proposal is refused if its size is invalid, if the uncommitted commands already take too many
+ * bytes, or if the log is full.
+ */
 static inline void case_proposal_limits(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -184,7 +199,7 @@ static inline void case_proposal_limits(struct raft_case_env *env)
 	ev.log_room = 0;
 	raft_step(c->nodes[0].r, &ev, &c->nodes[0].up);
 	CASE_EXPECT(c, c->nodes[0].up.refused == -ENOSPC);
-	/* A follower without room for an APPEND reports that its log is full. */
+	/* A follower that has no room for the entry in an APPEND reports that its log is full. */
 	case_drop_all(c);
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
 	for (i = c->head; c->ring[i].m.to != 2; i++)
@@ -195,7 +210,10 @@ static inline void case_proposal_limits(struct raft_case_env *env)
 	take.now = c->now;
 	raft_step(c->nodes[1].r, &take, &c->nodes[1].up);
 	CASE_EXPECT(c, c->nodes[1].up.flags & RAFT_UP_FULL);
-	/* The follower stores the commit index, so that it can compact after a power failure. */
+	/*
+	 * The follower also writes the commit index to disk, so that it can still compact its log
+	 * after a power failure.
+	 */
 	CASE_EXPECT(c, c->nodes[1].up.persist.what == RAFT_PERSIST_HARD_STATE &&
 		    c->nodes[1].up.persist.hs.commit == copy.m.commit);
 	case_deliver(c, &copy);
@@ -209,7 +227,10 @@ static inline void case_timeout_waits_for_unread_messages(struct raft_case_env *
 	struct raft_event tick = { .type = RAFT_EV_TICK };
 	u32 id;
 
-	/* Run CheckQuorum once, so that the replies received so far no longer count. */
+	/*
+	 * Let the leader check its quorum once, so that the replies received so far do not count
+	 * toward the next check.
+	 */
 	c->now += 100 * CASE_MS;
 	case_step(c, &c->nodes[0], &tick);
 	c->now += 1000 * CASE_MS;
@@ -224,7 +245,10 @@ static inline void case_timeout_waits_for_unread_messages(struct raft_case_env *
 	}
 }
 
-/* A leader does not step down for a slow disk while the write's completion may be unread. */
+/*
+ * A leader does not step down because of an overdue disk write as long as it has unread events,
+ * since one of them may be the completion of that write.
+ */
 static inline void case_timeout_waits_for_unread_completion(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -238,7 +262,10 @@ static inline void case_timeout_waits_for_unread_completion(struct raft_case_env
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 }
 
-/* A full log reports the shortest command refused in a step, which compaction may let in. */
+/*
+ * If a full log refuses several commands in one raft_step(), the step reports the length of the
+ * shortest.  That command is the first to fit when compaction frees space.
+ */
 static inline void case_full_log_reports_shortest(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
@@ -257,7 +284,7 @@ static inline void case_full_log_reports_shortest(struct raft_case_env *env)
 	CASE_EXPECT(c, up->flags & RAFT_UP_FULL && up->full_len == 900);
 }
 
-/* A replayed heartbeat does not reset a follower's election timer (pitfall 36). */
+/* A replayed heartbeat does not reset a follower's election timer (pitfall 36 in pitfalls.rst). */
 static inline void case_replayed_heartbeat(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -277,13 +304,19 @@ static inline void case_replayed_heartbeat(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->leader == 1);
 }
 
-/* A delayed APPEND does not truncate the entries that arrived after it (pitfall 11). */
+/*
+ * A delayed APPEND does not truncate the entries that arrived after it (pitfall 11 in
+ * pitfalls.rst).
+ */
 static inline void case_late_short_append(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
 	struct case_msg late;
 
-	/* Keep the entries uncommitted at first, because another rule protects committed ones. */
+	/*
+	 * Keep the entries uncommitted at first.  A separate check protects committed entries from
+	 * truncation, and would hide a failure here.
+	 */
 	c->nodes[1].disk_stalls = true;
 	c->nodes[2].disk_stalls = true;
 	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
@@ -302,7 +335,10 @@ static inline void case_late_short_append(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
 }
 
-/* A follower keeps its committed entries, even if a leader contradicts them (pitfall 12). */
+/*
+ * A follower keeps its committed entries, even if a leader contradicts them (pitfall 12 in
+ * pitfalls.rst).
+ */
 static inline void case_contradiction_is_refused(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -338,7 +374,10 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_term_at(n->r, 1) == 1);
 }
 
-/* A follower commits only entries that are known to match the leader's log (pitfall 9). */
+/*
+ * A follower commits only entries that are known to match the leader's log (pitfall 9 in
+ * pitfalls.rst).
+ */
 static inline void case_commit_only_verified(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -370,14 +409,20 @@ static inline void case_commit_only_verified(struct raft_case_env *env)
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 2)->leader == 3);
 	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
-	/* A heartbeat does not commit the unverified entries either (pitfall 10). */
+	/*
+	 * A heartbeat with commit index 4 does not commit entries 2 to 4 either (pitfall 10 in
+	 * pitfalls.rst).
+	 */
 	m.m.type = RAFT_MSG_HEARTBEAT;
 	m.m.seq++;
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
 }
 
-/* A vote request with an invalid term or sender does not change the term (pitfall 56). */
+/*
+ * A vote request with an invalid term or sender does not change the term (pitfall 56 in
+ * pitfalls.rst).
+ */
 static inline void case_invalid_vote_requests(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -443,7 +488,7 @@ static inline void case_inflight_is_bounded(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->peers[0].inflight == 0);
 }
 
-/* Deliver the next message.  If it is for node 3, that node's log is full. */
+/* Deliver the next message.  If the receiver is node 3, pretend that its log is full. */
 static inline void case_deliver_without_room(struct case_cluster *c)
 {
 	struct case_msg m = c->ring[c->head];
@@ -497,7 +542,7 @@ static inline void case_full_peer_is_not_flooded(struct raft_case_env *env)
 	CASE_EXPECT(c, !case_status(c, 1)->peers[1].full);
 }
 
-/* Deliver an APPEND to node 3, with @n no-ops of @entry_term after index @prev. */
+/* Deliver an APPEND to node 3.  It has @n no-op entries of term @entry_term after index @prev. */
 static inline void case_append_to_3(struct case_cluster *c, u32 from, u64 term,
 				    u64 prev, u32 n, u64 entry_term)
 {
@@ -527,10 +572,12 @@ static inline void case_written(struct case_cluster *c, u64 seq, u64 index,
 }
 
 /*
- * The completion of a write that was truncated since makes no entry durable (pitfall 17).
+ * If an entry is truncated while it is being written, the completion of that write does not make
+ * the entry durable (pitfall 17 in pitfalls.rst).
  *
- * Entry 2 has term 1, then term 2, then term 1 again.  So the first write matches the log, although
- * the second write will overwrite it on disk.
+ * Entry 2 is written three times: with term 1, with term 2, and with term 1 again.  When the first
+ * write completes, its index and term match the log in memory, but the second write is about to
+ * overwrite the entry on disk.
  */
 static inline void case_persisted_after_truncation(struct raft_case_env *env)
 {

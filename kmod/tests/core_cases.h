@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_cases.h - the list of test cases for the Raft core.
+ * core_cases.h - the list of test cases for kmod/core, the implementation of the Raft protocol.
  *
- * They run on the host under ASan and UBSan (tests/unit/core_test.c), and in the kernel
+ * The cases run in user space under ASan and UBSan (tests/unit/core_test.c), and in the kernel
  * (core_kunit.c).  "Pitfall N" refers to Documentation/internals/pitfalls.rst, and "thesis" to
  * Ongaro's dissertation on Raft.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_cluster.h - a cluster of three cores in one thread, for the cases of core_cases.h.
+ * core_cluster.h - a cluster of three Raft nodes in one thread, for the cases of core_cases.h.
  *
  * Messages wait in a queue, and disk writes stay pending, until the case processes them.  For
  * complex timing, packet loss or crashes, write a simulator scenario instead.
@@ -18,9 +18,9 @@
 #define CASE_MS		1000000ULL
 
 /**
- * struct raft_case_env - the services that KUnit or the host provides to a case
+ * struct raft_case_env - the services that KUnit or the user-space runner provides to a case
  * @alloc: returns zeroed memory, which is freed after the case
- * @payload: returns a payload of RAFT_CONFIG_BYTES, with a reference for the core
+ * @payload: returns a refcounted buffer of RAFT_CONFIG_BYTES; the caller gets one reference
  * @ctx: identifies the running test for CASE_EXPECT()
  */
 struct raft_case_env {
@@ -56,8 +56,8 @@ struct case_node {
  * @head: position of the oldest message in @ring
  * @count: number of messages in @ring
  * @sent: number of messages sent, by type; [0] counts the messages that the case forged
- * @lazy: number of lazy messages sent, which only announce a commit
- * @now: the time on the lease clock, in ns
+ * @lazy: number of messages sent that only announce a commit index, and may be delayed
+ * @now: the time in ns on the lease clock, which measures leases and which NTP never adjusts
  * @ahead: how far the monotonic clock is ahead of the lease clock, in ns
  * @status: the result of the last case_status()
  */
@@ -75,7 +75,7 @@ struct case_cluster {
 	struct raft_status status;
 };
 
-/* Queue the messages of node @n's last step, and record its disk write as pending. */
+/* Queue the messages from node @n's last raft_step(), and note any disk write as pending. */
 static inline void case_take_update(struct case_cluster *c,
 				    struct case_node *n)
 {
@@ -201,7 +201,7 @@ static inline struct raft_config case_config(u32 id)
 	return cfg;
 }
 
-/* Return a cluster whose nodes have no cores yet. */
+/* Allocate an empty cluster.  The caller must still create a struct raft for each node it uses. */
 static inline struct case_cluster *case_cluster_alloc(struct raft_case_env *env)
 {
 	struct case_cluster *c = env->alloc(env, sizeof(*c));

@@ -25,13 +25,19 @@ static inline void case_persisted_can_wait(struct raft_case_env *env)
 	n[1].disk_stalls = false;
 	case_settle(c);
 	CASE_EXPECT(c, !raft_persisted_can_wait(n[0].r));
-	/* The followers commit the entry, but a snapshot may still need the leader's write. */
+	/*
+	 * The two followers' acknowledgments commit the entry.  The leader must still handle its
+	 * own write completion promptly, because a snapshot may be waiting for that write.
+	 */
 	n[2].disk_stalls = false;
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 1)->commit == 2 && !raft_persisted_can_wait(n[0].r));
 }
 
-/* A follower still acknowledges its early writes after its queue of pending replies overflows. */
+/*
+ * A follower queues each acknowledgment until the entries are on disk.  Even after that queue has
+ * overflowed, the follower acknowledges early writes without waiting for the later ones.
+ */
 static inline void case_ack_queue_overflow(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -60,7 +66,10 @@ static inline void case_ack_queue_overflow(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit + 3 >= index);
 }
 
-/* A commit notification may be delayed (it is "lazy"), unless its receiver proposed the entry. */
+/*
+ * A message that only announces a new commit index is marked as "lazy", which allows it to be
+ * delayed.  The exception is the message to the node that proposed the committed entry.
+ */
 static inline void case_lazy_commit_notification(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -71,14 +80,17 @@ static inline void case_lazy_commit_notification(struct raft_case_env *env)
 	case_settle(c);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_APPEND] == appends + 4);
 	CASE_EXPECT(c, c->lazy == lazy + 2);
-	/* Node 2 waits for its own proposal, so only the notification to node 3 is lazy. */
+	/* Node 2 waits for its own proposal, so only the notification to node 3 may be delayed. */
 	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_APPEND] == appends + 8);
 	CASE_EXPECT(c, c->lazy == lazy + 3);
 }
 
-/* After a timeout, a follower resends only one FORWARD, so that it cannot flood a slow link. */
+/*
+ * If forwarded proposals time out, a follower resends only one FORWARD message per timeout, so as
+ * not to flood a slow link.
+ */
 static inline void case_forward_resends_one(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -100,7 +112,10 @@ static inline void case_forward_resends_one(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->commit == commit + 3 * CASE_ENTRIES);
 }
 
-/* The entries of a sent APPEND can be looked up for a resend only while the sender still leads. */
+/*
+ * To resend an APPEND, a node looks up the entries again with raft_msg_entry().  That lookup fails
+ * once the node is no longer the leader.
+ */
 static inline void case_resend_only_while_leader(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -142,8 +157,8 @@ static inline void case_settle_without_3(struct case_cluster *c)
 }
 
 /*
- * Check that APPEND @m continues at index @has + 1 and obeys the size limit.
- * Return its last index.
+ * Check that the entries in APPEND @m start at index @has + 1 and obey the size limit.  Return the
+ * index of the last entry in @m.
  */
 static inline u64 case_check_packed(struct case_cluster *c, const struct case_msg *m, u64 has)
 {
@@ -161,7 +176,7 @@ static inline u64 case_check_packed(struct case_cluster *c, const struct case_ms
 	return has + i;
 }
 
-/* Packing entries of mixed sizes into APPENDs skips no entry (pitfall 51). */
+/* Packing entries of mixed sizes into APPENDs skips no entry (pitfall 51 in pitfalls.rst). */
 static inline void case_packing(struct raft_case_env *env)
 {
 	static const u32 len[] = { 10, 32000, 10, 20000, 20000, 60000, 10, 10, 3000 };

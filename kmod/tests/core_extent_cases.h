@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_extent_cases.h - tests the core's use of extents, the blocks of memory that its caller
- * supplies.  Part of core_cases.h.
+ * core_extent_cases.h - tests how a struct raft uses memory.  Part of core_cases.h.
+ *
+ * The protocol code never allocates memory.  Its caller supplies fixed-size blocks, called extents.
  */
 #ifndef _RAFT_CORE_EXTENT_CASES_H
 #define _RAFT_CORE_EXTENT_CASES_H
 
-/* Take away all spare extents of @r, and attach it to the empty pool @none. */
+/* Take away all spare memory blocks (extents) from @r, and attach @r to the empty pool @none. */
 static inline void case_no_extents(struct raft *r, struct raft_extent_pool *none)
 {
 	none->first = NULL;
@@ -16,7 +17,7 @@ static inline void case_no_extents(struct raft *r, struct raft_extent_pool *none
 		;
 }
 
-/* Like case_step(), but give the core no new memory. */
+/* Like case_step(), but do not refill the node's pool of spare memory first. */
 static inline void case_step_no_refill(struct case_cluster *c, struct case_node *n,
 				       struct raft_event *ev)
 {
@@ -62,7 +63,10 @@ static inline void case_pending_ring_wraps(struct raft_case_env *env)
 		CASE_EXPECT(c, raft_entry_at(n->r, i)->serial == i - 1);
 }
 
-/* A proposal fails with -ENOMEM while the core has no spare memory, and succeeds after a refill. */
+/*
+ * A proposal fails with -ENOMEM while the node has no spare memory, and succeeds once the node has
+ * been given more.
+ */
 static inline void case_propose_without_memory(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -79,7 +83,7 @@ static inline void case_propose_without_memory(struct raft_case_env *env)
 	CASE_EXPECT(c, case_propose(c, 1, 4) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, raft_applied_serial(n->r) == 1);
-	/* The spare extents in the pool are enough for another proposal, without a refill. */
+	/* The pool still has enough spare memory for another proposal. */
 	CASE_EXPECT(c, none.n);
 	case_step_no_refill(c, n, &ev);
 	CASE_EXPECT(c, n->up.accepted == 1);
@@ -87,7 +91,7 @@ static inline void case_propose_without_memory(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_applied_serial(n->r) == 2);
 }
 
-/* A leader without memory to track in-flight APPENDs delays them until it gets memory. */
+/* If a leader lacks the memory to track APPENDs in flight, it sends none until it gets memory. */
 static inline void case_send_without_memory(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -100,7 +104,7 @@ static inline void case_send_without_memory(struct raft_case_env *env)
 	case_propose(c, 1, 4);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 2)->last == 2);
-	/* Supply one extent.  The proposal uses it up, so none is left to track APPENDs. */
+	/* Supply one memory block.  The proposal uses it up, so none is left to track APPENDs. */
 	case_no_extents(n->r, &none);
 	raft_extent_refill(n->r, c->env->alloc(c->env, raft_extent_size()));
 	ev.propose.entries = &e;
@@ -114,7 +118,10 @@ static inline void case_send_without_memory(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 3);
 }
 
-/* Eviction fails and keeps the entries if there is no memory to record their terms. */
+/*
+ * A node must remember the terms of the entries that it evicts from memory.  If it has no spare
+ * memory for those terms, raft_evict() fails and the entries stay.
+ */
 static inline void case_evict_without_memory(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -132,7 +139,10 @@ static inline void case_evict_without_memory(struct raft_case_env *env)
 	case_grow(c, 30);
 }
 
-/* Cores that share a pool reuse each other's extents, and a core that leaves takes no spares. */
+/*
+ * Raft instances that share a pool reuse each other's freed memory blocks (extents).  An instance
+ * that leaves the pool takes none of the spare blocks with it.
+ */
 static inline void case_extents_shared(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);

@@ -17,7 +17,7 @@ static void *case_alloc(struct raft_case_env *env, size_t bytes)
 	return p;
 }
 
-/* A case never destroys its cores, so discard the references that they still hold. */
+/* The cases never call raft_destroy(), so discard the references that their nodes still hold. */
 static void payload_free(struct kunit_resource *res)
 {
 	struct raft_payload *p = res->data;

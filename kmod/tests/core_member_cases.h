@@ -3,8 +3,8 @@
  * core_member_cases.h - tests membership changes, leadership transfer, reads and client sessions.
  * Part of core_cases.h.
  *
- * Each case shows one rule, so that every feature also runs in the kernel's build of the core.  The
- * simulator's scenarios cover the faults.
+ * Each case checks one basic rule, so that every feature is also tested in the kernel.  The
+ * simulator's scenarios test the same features with crashes and network faults.
  */
 #ifndef _RAFT_CORE_MEMBER_CASES_H
 #define _RAFT_CORE_MEMBER_CASES_H
@@ -24,7 +24,7 @@ static inline void case_change(struct case_cluster *c, u32 id,
 	case_step(c, &c->nodes[id - 1], &ev);
 }
 
-/* Return the flags of @subject in node @id's configuration, or U32_MAX if it is not a member. */
+/* Return the flags of node @subject in node @id's configuration, or U32_MAX for a non-member. */
 static inline u32 case_flags(struct case_cluster *c, u32 id, u32 subject)
 {
 	const struct raft_membership *m = raft_membership(c->nodes[id - 1].r);
@@ -36,7 +36,10 @@ static inline u32 case_flags(struct case_cluster *c, u32 id, u32 subject)
 	return U32_MAX;
 }
 
-/* A change of a member's role takes effect when it is appended, and then reaches all nodes. */
+/*
+ * A member's new role takes effect on the leader as soon as the configuration entry is appended,
+ * and then reaches the other nodes.
+ */
 static inline void case_demote_and_promote(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -70,9 +73,8 @@ static inline void case_heartbeats(struct case_cluster *c, u32 n)
 }
 
 /*
- * Heartbeats are due at a fixed phase of their interval, even after a late tick.
- *
- * So the groups on one machine send their heartbeats together.
+ * Heartbeats are always due at the same offset within the heartbeat interval, even if the timer
+ * fired late.  This lets the Raft groups on one machine send their heartbeats together.
  */
 static inline void case_heartbeats_are_aligned(struct raft_case_env *env)
 {
@@ -137,7 +139,7 @@ static inline void case_address_in_use(struct raft_case_env *env)
 	item->m.id = 3;
 	case_step(c, &c->nodes[0], &ev);
 	CASE_EXPECT(c, c->nodes[0].up.change_result == -EADDRINUSE);
-	/* The address can be reused if the same change removes its current user. */
+	/* An address can be reused if the same change removes the member that has it now. */
 	change->joint = true;
 	change->n = 2;
 	item->op = RAFT_OP_ADD_LEARNER;
@@ -150,7 +152,7 @@ static inline void case_address_in_use(struct raft_case_env *env)
 	CASE_EXPECT(c, case_flags(c, 2, 9) == RAFT_MEMBER_LEARNER);
 }
 
-/* A new voter that never catches up is removed, and all nodes report why (thesis 4.2.1). */
+/* A new voter that never catches up is removed, and all nodes report why (Raft thesis, 4.2.1). */
 static inline void case_catch_up_times_out(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -167,7 +169,7 @@ static inline void case_catch_up_times_out(struct raft_case_env *env)
 		CASE_EXPECT(c, c->status.given_up_why == RAFT_CHANGE_GIVEN_UP);
 		CASE_EXPECT(c, c->status.given_up_index == 3);
 	}
-	/* A new attempt to add the node clears the report. */
+	/* A new attempt to add the node clears the failed attempt from the status. */
 	case_change(c, 1, RAFT_OP_ADD_VOTER, 9, false);
 	case_settle(c);
 	CASE_EXPECT(c, !case_status(c, 2)->given_up);
@@ -188,7 +190,10 @@ static inline void case_heartbeats_carry_timeouts(struct raft_case_env *env)
 	CASE_EXPECT(c, !c->status.peers[1].election_timeout);
 }
 
-/* A joint configuration needs both majorities, and then ends automatically (pitfalls 19, 26). */
+/*
+ * A joint configuration needs both majorities, and then ends automatically (pitfalls 19, 26 in
+ * pitfalls.rst).
+ */
 static inline void case_joint_configuration(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -206,7 +211,10 @@ static inline void case_joint_configuration(struct raft_case_env *env)
 	CASE_EXPECT(c, case_flags(c, 2, 3) == RAFT_MEMBER_LEARNER);
 }
 
-/* A witness counts toward commits, but receives no commands, serves no reads and never leads. */
+/*
+ * A witness is a voter that stores entries without their commands.  It counts toward the quorum for
+ * a commit, but serves no reads and never becomes the leader.
+ */
 static inline void case_witness(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -247,7 +255,10 @@ static inline void case_witness(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 8);
 }
 
-/* Truncating a configuration entry restores the previous configuration (pitfall 22). */
+/*
+ * Truncating a configuration entry restores the previous configuration (pitfall 22 in
+ * pitfalls.rst).
+ */
 static inline void case_change_is_rolled_back(struct raft_case_env *env)
 {
 	struct raft_event tick = { .type = RAFT_EV_TICK };
@@ -269,7 +280,10 @@ static inline void case_change_is_rolled_back(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->config_index == 0);
 }
 
-/* A transfer that a follower requests succeeds although the old leader is alive (pitfall 38). */
+/*
+ * A leadership transfer, here requested on a follower, succeeds although the voters are still in
+ * contact with the old leader (pitfall 38 in pitfalls.rst).
+ */
 static inline void case_transfer(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -311,7 +325,10 @@ static inline void case_readers_share_rounds(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->read_rounds <= 2);
 }
 
-/* Check that node @id sends four batches of reads without a reply, and then waits. */
+/*
+ * Check that node @id starts to confirm four batches of reads without waiting for a reply, but
+ * holds back the fifth batch.
+ */
 static inline void case_pace_reads(struct case_cluster *c, u32 id)
 {
 	const u64 round_trip = 4000;
@@ -337,7 +354,10 @@ static inline void case_pace_reads(struct case_cluster *c, u32 id)
 	CASE_EXPECT(c, n->up.read_done == last);
 }
 
-/* Leaders and followers have at most four read batches in flight, a quarter round trip apart. */
+/*
+ * Reads are confirmed in batches.  A leader or follower has at most four batches in flight, and
+ * starts them a quarter of the round-trip time apart.
+ */
 static inline void case_read_batches_are_paced(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -347,8 +367,9 @@ static inline void case_read_batches_are_paced(struct raft_case_env *env)
 }
 
 /*
- * A follower ignores a read index below its commit index, and commits up to a read index only if it
- * comes from its leader's current boot.
+ * A follower ignores a ReadIndex reply whose index is below the commit index that the follower had
+ * when it asked.  A reply advances the commit index only if it carries the leader's current
+ * incarnation, a number that changes with each restart.
  */
 static inline void case_read_reply_is_checked(struct raft_case_env *env)
 {
@@ -376,7 +397,10 @@ static inline void case_read_reply_is_checked(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->last == 3 && case_status(c, 2)->commit == 2);
 }
 
-/* A leader serves reads without a heartbeat round only until its lease expires (pitfall 43). */
+/*
+ * A leader serves reads without a heartbeat round only until its lease expires (pitfall 43 in
+ * pitfalls.rst).
+ */
 static inline void case_lease_ends(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -395,8 +419,9 @@ static inline void case_lease_ends(struct raft_case_env *env)
 }
 
 /*
- * A suspend ends a leader's lease, but does not shorten the time in which a follower refuses to
- * vote.  The clock may have measured the suspend wrongly.
+ * The clock may measure a system suspend wrongly, so each node assumes the worst on resume.  A
+ * leader gives up its lease.  A follower that has promised not to vote for some time does not count
+ * the suspend toward that time.
  */
 static inline void case_suspend_and_leases(struct raft_case_env *env)
 {
@@ -428,7 +453,10 @@ static inline void case_suspend_and_leases(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 3)->term == 2);
 }
 
-/* Propose a command in session @client, or open a session if @client is 0.  Return the index. */
+/*
+ * Propose a command in session @client, or open a session if @client is 0.  Return the index of the
+ * new entry.
+ */
 static inline u64 case_client(struct case_cluster *c, u32 id, u64 client,
 			      u64 serial)
 {
@@ -448,7 +476,7 @@ static inline u64 case_client(struct case_cluster *c, u32 id, u64 client,
 	return case_status(c, id)->applied;
 }
 
-/* A client's command is applied once, even if it is retried on another node (thesis 6.3). */
+/* A client's command is applied once, even if it is retried on another node (Raft thesis, 6.3). */
 static inline void case_client_retry_applied_once(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -505,7 +533,10 @@ static inline void case_membership_encoding(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_membership_decode(m, buf, RAFT_CONFIG_BYTES));
 }
 
-/* A member that is being removed must be either an old voter or a plain learner. */
+/*
+ * A member that is being removed must be either a voter of the old configuration, or a learner that
+ * is not waiting for promotion.
+ */
 static inline void case_leaving_member_flags(struct raft_case_env *env)
 {
 	static const struct {
@@ -535,9 +566,11 @@ static inline void case_leaving_member_flags(struct raft_case_env *env)
 }
 
 /*
- * A node without a log or members votes only if the operator declares that it lost no data.
+ * A node that starts with no log and no member list may have lost its data.  It votes only if the
+ * operator overrides that suspicion.
  *
- * A group of two needs this override, because it cannot elect a leader to readmit the node.
+ * A group of two needs the override, because without this node's vote it cannot elect the leader
+ * that would readmit the node.
  */
 static inline void case_blank_node_vote(struct raft_case_env *env)
 {
@@ -557,7 +590,10 @@ static inline void case_blank_node_vote(struct raft_case_env *env)
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	case_deliver(c, &m);
 	CASE_EXPECT(c, !case_status(c, 1)->vote);
-	/* Restart with the override, although the hard state now records a possible data loss. */
+	/*
+	 * Restart with the operator's override, which clears cfg.unproven.  The node then votes,
+	 * although its hard state records a possible data loss.
+	 */
 	hs.reach = RAFT_REACH_LOST;
 	cfg.unproven = false;
 	n->r = env->alloc(env, raft_size());

@@ -5,7 +5,10 @@
 #ifndef _RAFT_CORE_OUTSIDER_CASES_H
 #define _RAFT_CORE_OUTSIDER_CASES_H
 
-/* A forged message with the maximum term does not exhaust the terms (pitfall 56). */
+/*
+ * A forged message with the highest possible term must leave terms for later elections (pitfall 56
+ * in pitfalls.rst).
+ */
 static inline void case_forged_maximum_term(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -27,7 +30,10 @@ static inline void case_forged_maximum_term(struct raft_case_env *env)
 	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 3)->durable == case_status(c, 2)->commit);
-	/* A node jumps only part of the way to an implausible term, and at most once a minute. */
+	/*
+	 * A node that sees an implausibly high term raises its own term by a limited amount, and
+	 * does so at most once a minute.
+	 */
 	bad.m.type = RAFT_MSG_APPEND;
 	bad.m.term = RAFT_MAX_TERM / 2;
 	case_deliver(c, &bad);

@@ -10,7 +10,7 @@ static inline u32 case_answers(const struct case_cluster *c)
 	return c->sent[RAFT_MSG_HEARTBEAT_RESP];
 }
 
-/* Return a cluster that has been idle for long enough that followers may skip replies. */
+/* Return a cluster that has been idle for so long that not every heartbeat needs a reply. */
 static inline struct case_cluster *case_idle_cluster(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -52,7 +52,10 @@ static inline void case_idle_followers_skip_replies(struct raft_case_env *env)
 	CASE_EXPECT(c, c->status.term == 1);
 }
 
-/* In an idle group, a read on the leader costs one heartbeat round, and on a follower none. */
+/*
+ * In an idle group of three, a read on the leader costs one round of heartbeats.  A read on a
+ * follower costs none, because the follower's request itself confirms the leader.
+ */
 static inline void case_read_while_idle(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_idle_cluster(env);
@@ -67,7 +70,10 @@ static inline void case_read_while_idle(struct raft_case_env *env)
 	}
 }
 
-/* A suspend ends the leader's lease, so the next heartbeat requires replies that renew it. */
+/*
+ * A system suspend ends the leader's lease.  To renew the lease, the leader requires replies to its
+ * next round of heartbeats.
+ */
 static inline void case_replies_after_suspend(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_idle_cluster(env);
@@ -83,7 +89,10 @@ static inline void case_replies_after_suspend(struct raft_case_env *env)
 	}
 }
 
-/* After a lost reply, every heartbeat requires a reply until eight in a row have arrived. */
+/*
+ * Once a reply is lost, the leader requires a reply to every heartbeat, until the follower has
+ * answered eight heartbeats in a row.
+ */
 static inline void case_lost_replies_end_quiet(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_idle_cluster(env);
@@ -134,7 +143,11 @@ static inline void case_changed_follower_replies(struct raft_case_env *env)
 	CASE_EXPECT(c, case_answers(c) == before + 1);
 }
 
-/* A follower answers a quiet heartbeat that is a duplicate, or is meant for its earlier boot. */
+/*
+ * A heartbeat with RAFT_MSG_QUIET normally gets no reply.  A follower still replies if the
+ * heartbeat is a duplicate, or is addressed to the follower as it was before a restart (an older
+ * to_inc).
+ */
 static inline void case_stale_quiet_heartbeat(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_idle_cluster(env);
@@ -157,14 +170,17 @@ static inline void case_stale_quiet_heartbeat(struct raft_case_env *env)
 	CASE_EXPECT(c, case_answers(c) == before + 1);
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, case_answers(c) == before + 2);
-	/* The follower also answers if the heartbeat's commit index is beyond its log. */
+	/* The follower also replies if the commit index is beyond the follower's last entry. */
 	copy.m.seq++;
 	copy.m.commit++;
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, case_answers(c) == before + 3);
 }
 
-/* Return the number of heartbeats for @reads sequential reads.  Node 3 replies only if @answers. */
+/*
+ * Perform @reads reads on the leader, one after another, and return the number of heartbeats sent.
+ * Node 3 replies only if @answers is true.
+ */
 static inline u32 case_reads_cost(struct case_cluster *c, u32 reads, bool answers)
 {
 	u32 before = c->sent[RAFT_MSG_HEARTBEAT];
@@ -186,7 +202,7 @@ static inline u32 case_reads_cost(struct case_cluster *c, u32 reads, bool answer
 	return c->sent[RAFT_MSG_HEARTBEAT] - before;
 }
 
-/* The heartbeat rounds that confirm reads skip learners and unresponsive followers. */
+/* When a leader sends heartbeats to confirm a read, it skips learners and unresponsive nodes. */
 static inline void case_reads_skip_slow_nodes(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -194,7 +210,7 @@ static inline void case_reads_skip_slow_nodes(struct raft_case_env *env)
 
 	CASE_EXPECT(c, case_reads_cost(c, 100, true) == 200);
 	CASE_EXPECT(c, case_reads_cost(c, 100, false) < 120);
-	/* Once node 3 has answered a periodic heartbeat, the rounds for reads include it again. */
+	/* Once node 3 has answered a periodic heartbeat, it is asked to confirm reads again. */
 	c->now += 10 * CASE_MS;
 	case_step(c, &c->nodes[0], &tick);
 	case_settle(c);

@@ -70,7 +70,10 @@ static inline void case_grow(struct case_cluster *c, u64 to)
 	CASE_EXPECT(c, case_status(c, 1)->applied == to);
 }
 
-/* Compaction drops exactly the requested entries, even at the boundary between two extents. */
+/*
+ * Compaction drops exactly the requested entries, even at the boundary between two of the memory
+ * blocks (extents) that hold the log.
+ */
 static inline void case_compact_at_extent_boundaries(struct raft_case_env *env)
 {
 	static const u64 at[] = { 1, 2, 255, 256, 257, 511, 512, 513, 1024 };
@@ -98,7 +101,10 @@ static inline void case_compact_at_extent_boundaries(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_extent_reclaim(r));
 }
 
-/* With regular compaction, a log keeps growing in a table of only two extents. */
+/*
+ * A log that is compacted regularly keeps accepting entries, even if its table of memory blocks
+ * (extents) has only two slots.
+ */
 static inline void case_extent_table_wraps(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, 2);
@@ -133,7 +139,10 @@ static inline void case_compact_whole_log(struct raft_case_env *env)
 	case_grow(c, 258);
 }
 
-/* A snapshot image is rejected if it is truncated or corrupt, or has the wrong index or term. */
+/*
+ * A snapshot's Raft metadata (its "image") is rejected if it is truncated or corrupt, or has the
+ * wrong index or term.
+ */
 static inline void case_image_is_checked(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -223,7 +232,10 @@ static inline void case_boot_from_snapshot(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_log_begin(c->nodes[0].r, 4, 1) == -EINVAL);
 }
 
-/* Encoding a snapshot image over many entries takes several calls, to bound the work of each. */
+/*
+ * raft_snapshot_encode() processes a limited number of entries per call, and returns -EAGAIN until
+ * it has reached the snapshot's index.
+ */
 static inline void case_image_in_steps(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -240,7 +252,11 @@ static inline void case_image_in_steps(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_snapshot_encode(r, index - 1, meta, &len, &term) == -ESTALE);
 }
 
-/* A snapshot that must replay entries from disk fails with -EBUSY until they are durable. */
+/*
+ * After a snapshot at index 3 has begun, a snapshot at index 2 requires replaying entries from
+ * disk.  raft_snapshot_encode() returns -EBUSY until those entries are durable, and then -ESTALE,
+ * which tells the caller to replay them.
+ */
 static inline void case_replay_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -259,7 +275,10 @@ static inline void case_replay_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_snapshot_encode(n->r, 2, meta, &len, &term) == -ESTALE);
 }
 
-/* A witness can take only bare snapshots (without state machine data), and a full voter cannot. */
+/*
+ * A "bare" snapshot has Raft's metadata but no state machine data.  A witness (a voter that stores
+ * no commands) can take only bare snapshots.  An ordinary voter cannot take them.
+ */
 static inline void case_bare_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -303,9 +322,10 @@ static inline void case_bare_snapshot(struct raft_case_env *env)
 }
 
 /*
- * A future witness may take a bare snapshot once it has applied an entry without its command.
+ * A node that is being added as a witness receives entries without their commands.  Once it has
+ * applied such an entry, it may take a "bare" snapshot, which has no state machine data.
  *
- * It may need the log space for the configuration entry that makes it a witness.
+ * The node may have to compact its log to fit the configuration entry that makes it a witness.
  */
 static inline void case_bare_before_witness(struct raft_case_env *env)
 {
@@ -351,9 +371,11 @@ static inline void case_chunk(struct case_cluster *c, u64 seq, u64 offset,
 }
 
 /*
- * An incoming snapshot blocks local snapshots, but only while its sender is the leader.
+ * A node takes no snapshot of its own while it is receiving one, unless the sender is no longer the
+ * leader.
  *
- * The next leader may send entries instead, and a full log then needs a local snapshot.
+ * The next leader may send entries instead of a snapshot.  If they fill the log, the node needs its
+ * own snapshot in order to compact the log.
  */
 static inline void case_transfer_blocks_local_snapshot(struct raft_case_env *env)
 {
@@ -391,7 +413,7 @@ static inline void case_transfer_blocks_local_snapshot(struct raft_case_env *env
 
 /*
  * A follower accepts the chunks of one snapshot in order, and uses the snapshot only once it is
- * installed (pitfalls 48 to 50).
+ * installed (pitfalls 48 to 50 in pitfalls.rst).
  */
 static inline void case_chunks_in_order(struct raft_case_env *env)
 {
@@ -438,7 +460,7 @@ static inline void case_chunks_in_order(struct raft_case_env *env)
 	CASE_EXPECT(d, !(up->flags & RAFT_UP_CHUNK));
 }
 
-/* If storing the last chunk fails, the core accepts the snapshot again from offset 0. */
+/* If a follower fails to store a snapshot's last chunk, it accepts a resend from offset 0. */
 static inline void case_last_chunk_lost(struct raft_case_env *env)
 {
 	struct raft_snapshot s = { .index = 4, .term = 1, .id = 7, .total = 400 };
@@ -513,7 +535,10 @@ static inline u32 case_snapshot_resp(struct case_cluster *c, u64 ack_seq,
 	return n;
 }
 
-/* A leader sends only missing chunks, and at most one window beyond the follower's stored bytes. */
+/*
+ * A leader sends only the snapshot chunks that the follower lacks.  A send window limits how far
+ * the leader may run ahead of the bytes that the follower has stored on disk.
+ */
 static inline void case_chunks_in_flight(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -548,7 +573,8 @@ static inline void case_chunks_in_flight(struct raft_case_env *env)
 	}
 	CASE_EXPECT(c, question);
 	/*
-	 * The initial window is eight chunks.  One is received but not stored, so seven are sent.
+	 * The initial send window is eight chunks.  One chunk that the follower has received but
+	 * not yet stored counts against the window, so the leader sends seven.
 	 */
 	CASE_EXPECT(c, case_snapshot_resp(c, question, 3 * part, 2 * part, &first, &s) == 7);
 	CASE_EXPECT(c, first == 3 * part);

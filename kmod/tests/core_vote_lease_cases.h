@@ -6,7 +6,10 @@
 #ifndef _RAFT_CORE_VOTE_LEASE_CASES_H
 #define _RAFT_CORE_VOTE_LEASE_CASES_H
 
-/* A follower's vote lease does not end early if NTP makes CLOCK_MONOTONIC run ahead. */
+/*
+ * After hearing from a leader, a follower refuses to vote for one election timeout.  This period
+ * (the vote lease) does not end early if NTP makes CLOCK_MONOTONIC run ahead.
+ */
 static inline void case_vote_lease_ignores_clock_adjustment(struct raft_case_env *env)
 {
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -26,7 +29,11 @@ static inline void case_vote_lease_ignores_clock_adjustment(struct raft_case_env
 	CASE_EXPECT(c, case_status(c, 3)->role == RAFT_LEADER);
 }
 
-/* A follower promises a longer vote lease only once it is durable, so that a restart honors it. */
+/*
+ * In a heartbeat reply, a follower promises not to vote for one election timeout.  If the timeout
+ * is raised, the reply waits until the new value is on disk, so that the promise survives a
+ * restart.
+ */
 static inline void case_vote_lease_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -41,7 +48,7 @@ static inline void case_vote_lease_waits_for_disk(struct raft_case_env *env)
 	c->nodes[1].disk_stalls = false;
 	case_settle(c);
 	CASE_EXPECT(c, c->sent[RAFT_MSG_HEARTBEAT_RESP] == before + 2);
-	/* A shorter vote lease needs no disk write, because the stored one covers it. */
+	/* With a shorter timeout, the reply need not wait: the longer value on disk covers it. */
 	cfg.election_timeout = 100 * CASE_MS;
 	CASE_EXPECT(c, !raft_reconfigure(c->nodes[1].r, &cfg));
 	c->nodes[1].disk_stalls = true;

@@ -6,7 +6,10 @@
 #ifndef _RAFT_CORE_WINDOW_CASES_H
 #define _RAFT_CORE_WINDOW_CASES_H
 
-/* With eviction, a long log fits into two extents, and the terms of evicted entries stay known. */
+/*
+ * If old entries are evicted from memory, a long log needs only two memory blocks (extents).  The
+ * node still knows the terms of the evicted entries.
+ */
 static inline void case_log_evicted(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, 2);
@@ -56,7 +59,10 @@ static inline void case_evict_in_steps(struct raft_case_env *env)
 	case_settle(c);
 }
 
-/* Evicting entries beyond the stored commit index makes the core store its current commit index. */
+/*
+ * If a node evicts entries from memory that are beyond the commit index on disk, it writes its
+ * current commit index to disk.
+ */
 static inline void case_evict_stores_commit_index(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -80,7 +86,10 @@ static inline void case_evict_stores_commit_index(struct raft_case_env *env)
 	CASE_EXPECT(c, !(c->nodes[0].up.flags & RAFT_UP_PERSIST));
 }
 
-/* A snapshot begun before an eviction completes, but a new one at an earlier index gets -ESTALE. */
+/*
+ * Evicting entries from memory does not disturb a snapshot that has already begun.  But an attempt
+ * to begin a snapshot below the last evicted index fails with -ESTALE.
+ */
 static inline void case_evict_and_snapshot(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
@@ -102,7 +111,9 @@ static inline void case_evict_and_snapshot(struct raft_case_env *env)
 }
 
 /*
- * Replaying entries, from the start or from a snapshot, builds a valid image at an evicted index.
+ * A snapshot can be taken at an index that has been evicted from memory.  The snapshot's Raft
+ * metadata (its "image") is then rebuilt by replaying entries, either from the start of the log or
+ * from the previous snapshot.
  */
 static inline void case_evict_and_replay(struct raft_case_env *env)
 {
@@ -150,7 +161,7 @@ static inline void case_evict_and_replay(struct raft_case_env *env)
 	case_snapshot(c, 1, 16, &s);
 }
 
-/* Give node 1 a new core that is ready to load its log, as at startup. */
+/* Give node 1 a new struct raft that is ready to load its log, as at startup. */
 static inline struct raft *case_loading(struct case_cluster *c)
 {
 	struct raft_config cfg = case_config(1);
@@ -179,7 +190,8 @@ static inline void case_load(struct case_cluster *c, u64 term, u64 serial)
 }
 
 /*
- * While the log is loading, committed entries can be applied and evicted, and duplicates dropped.
+ * While a node is still loading its log at startup, it can already apply committed entries and
+ * evict them from memory.  A proposal that is in the log twice is applied only once.
  */
 static inline void case_apply_while_loading(struct raft_case_env *env)
 {
@@ -213,7 +225,10 @@ static inline void case_apply_while_loading(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 9);
 }
 
-/* Eviction fails with -ENOSPC once the table of evicted terms is full. */
+/*
+ * A table records the terms of the entries that were evicted from memory.  Once that table is full,
+ * raft_evict() fails with -ENOSPC.
+ */
 static inline void case_too_many_terms(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_alloc(env);
@@ -296,7 +311,10 @@ static inline void case_fetched(struct case_cluster *c, u64 id, u32 n, u64 term)
 	case_step(c, &c->nodes[0], &ev);
 }
 
-/* A leader fetches evicted entries for a lagging follower, and ignores invalid fetch results. */
+/*
+ * If a lagging follower needs entries that are no longer in the leader's memory, the leader fetches
+ * them from disk.  The leader ignores a fetch result that is invalid.
+ */
 static inline void case_fetch_for_lagging_follower(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -319,7 +337,9 @@ static inline void case_fetch_for_lagging_follower(struct raft_case_env *env)
 	case_fetched(c, id + 2, 0, 1);
 	CASE_EXPECT(c, case_wants_disk(c) && up->fetch.id == id + 3);
 	CASE_EXPECT(c, up->fetch.first == 2);
-	/* The leader sends the entries of a partial result, and then fetches the rest. */
+	/*
+	 * If a fetch returns only some entries, the leader sends those and then fetches the rest.
+	 */
 	case_fetched(c, id + 3, 4, 1);
 	CASE_EXPECT(c, case_wants_disk(c));
 	CASE_EXPECT(c, up->fetch.first == 6 && up->fetch.n == 35);

@@ -349,7 +349,10 @@ static void raft_ipv6_desc(const struct raft_ipv6_case *c, char *desc)
 
 KUNIT_ARRAY_PARAM(raft_ipv6, raft_ipv6_cases, raft_ipv6_desc);
 
-/* An IPv6 address must be native unicast, and have a scope id exactly if it is link-local. */
+/*
+ * An IPv6 address must be unicast, and must not be IPv4-mapped.  A link-local address needs a scope
+ * id, and other addresses must not have one.
+ */
 static void raft_device_test_ipv6(struct kunit *test)
 {
 	const struct raft_ipv6_case *c = test->param_value;
@@ -415,7 +418,10 @@ static void raft_set_desc(const struct raft_set_case *c, char *desc)
 
 KUNIT_ARRAY_PARAM(raft_set, raft_set_cases, raft_set_desc);
 
-/* RAFT_IOC_SET rejects invalid masks, values out of range, and fields that the mask omits. */
+/*
+ * RAFT_IOC_SET rejects invalid masks, values out of range, and nonzero fields that the mask does
+ * not select.
+ */
 static void raft_device_test_set(struct kunit *test)
 {
 	const struct raft_set_case *c = test->param_value;
@@ -452,7 +458,7 @@ static void raft_device_test_set_values(struct kunit *test)
 			RAFT_START_NO_PREVOTE);
 }
 
-/* The heartbeat interval follows the election timeout, unless it was set explicitly. */
+/* Unless the heartbeat interval was set explicitly, it scales with the election timeout. */
 static void raft_device_test_set_heartbeat(struct kunit *test)
 {
 	struct raft_group_params *p = raft_valid_params(test);
@@ -507,7 +513,7 @@ static const struct raft_field_case raft_change_cases[] = {
 
 KUNIT_ARRAY_PARAM(raft_change, raft_change_cases, raft_field_desc);
 
-/* A membership change needs a known operation, and a member that suits this operation. */
+/* A membership change needs a known operation, and member fields that suit that operation. */
 static void raft_device_test_change(struct kunit *test)
 {
 	const struct raft_field_case *field = test->param_value;

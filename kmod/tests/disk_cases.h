@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * disk_cases.h - tests the on-disk format and its recovery, in KUnit and on the host.
+ * disk_cases.h - tests the on-disk format and its recovery, in KUnit and in user space.
  *
- * The cases write a log image in memory, in the same order as the WAL does.  Each leaf of the
- * decision tree in format/disk_recover.c has at least one case.
+ * The cases build an image of a log file in memory, with the same order of writes as the module's
+ * write-ahead log.  Each leaf of the decision tree in format/disk_recover.c has at least one case.
  */
 #ifndef _RAFT_DISK_CASES_H
 #define _RAFT_DISK_CASES_H
@@ -23,14 +23,14 @@
  * @buf: a scratch buffer of RAFT_DISK_BUF bytes; the caller allocates it
  *
  * @sb: the image's superblock
- * @st: the last hard state written
+ * @st: the last hard state written (term, vote, and the log's own metadata)
  * @at: the end of each record, by index
  * @lens: the length of each command, by index
  * @tail: the end of the last record written
  * @start: byte position of the last write
  * @s: the result of the last recovery
  * @got: number of records that the last recovery returned
- * @wrong: one of these records differed from the record written
+ * @wrong: true if a recovered record differed from the record written
  */
 struct disk_env {
 	void *ctx;
@@ -72,8 +72,9 @@ static int img_read(void *ctx, u64 pos, void *buf, u32 len)
 /*
  * Compare a recovered record with the last one written at its index.
  *
- * A mismatch is an error only if recovery succeeds.  Recovery may return a truncated record in
- * place of a damaged one, and detect that only when it reaches the durable index.
+ * A mismatch is an error only if recovery succeeds.  If a record is damaged, recovery may return an
+ * older record with the same index, which a log truncation left on disk.  Recovery notices this
+ * mistake only at the last record that the hard state marks as durable.
  */
 static int img_entry(void *ctx, const struct raft_disk_record *rec,
 		     const u8 *data)
@@ -158,8 +159,8 @@ static bool img_fits(struct disk_env *env, u32 len)
 }
 
 /*
- * Append up to @n records with commands of @len bytes in one write, as many as fit.  Return the
- * size of the write, which begins at @env->start.
+ * Append @n records in one write, or fewer if they do not all fit.  Each has a command of @len
+ * bytes.  Set @env->start to the position of the write, and return the write's size.
  */
 static u32 img_write(struct disk_env *env, u32 n, u64 term, u32 len)
 {
@@ -215,7 +216,10 @@ static void img_next_state(struct disk_env *env)
 	img_state(env);
 }
 
-/* Return the end of record @index, which may be the base (the last compacted record). */
+/*
+ * Return the position at which record @index ends.  This also works for the last compacted record
+ * (the "base").
+ */
 static struct raft_disk_point img_at(struct disk_env *env, u64 index)
 {
 	return index == env->st.base.index ? env->st.base : env->at[index];
@@ -309,11 +313,11 @@ static void case_blank(struct disk_env *env)
 	env->p[65536] = 0;
 	env->p[RAFT_DISK_SIZE_MIN - 1] = 1;
 	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && !env->s.blank);
-	/* Formatting was interrupted: hard state, but no superblock yet. */
+	/* Simulate interrupted formatting, which wrote the hard state but not the superblock. */
 	img_format(env, 512, 32768);
 	memset(env->p, 0, RAFT_DISK_SLOT);
 	CASE_EXPECT(env, img_recover(env) == -EMEDIUMTYPE && env->s.blank);
-	/* A log in use lost its superblock. */
+	/* Erase the superblock of a log that already has records. */
 	img_small(env, 512);
 	memset(env->p, 0, RAFT_DISK_SLOT);
 	expect_bad(env, RAFT_DISK_SUPER, 0);
@@ -331,7 +335,7 @@ static void case_super(struct disk_env *env)
 	env->sb.version = RAFT_DISK_VERSION + 1;
 	img_super(env);
 	CASE_EXPECT(env, img_recover(env) == -EPROTO);
-	env->sb.version = 1;	/* the obsolete format without a ring */
+	env->sb.version = 1;	/* obsolete format, not yet a ring buffer */
 	img_super(env);
 	CASE_EXPECT(env, img_recover(env) == -EPROTO && env->s.super.version == 1);
 	env->sb.version = RAFT_DISK_VERSION;
@@ -358,7 +362,10 @@ static void case_super(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_SUPER, 0);
 }
 
-/* Recovery uses the newest valid hard state, and fails if both copies in a slot are corrupt. */
+/*
+ * The hard state is written to two slots in turn, and each slot holds two copies.  Recovery uses
+ * the newest valid copy, but fails if both copies in one slot are corrupt.
+ */
 static void case_state(struct disk_env *env)
 {
 	u64 pos;
@@ -380,13 +387,19 @@ static void case_state(struct disk_env *env)
 	raft_disk_state_encode(&env->st, env->sb.log_id, env->buf);
 	memcpy(env->p + pos, env->buf, 512);
 	CASE_EXPECT(env, img_recover(env) == 0 && env->s.state.term == 6);
-	/* Losing the older slot is damage too, because recovery cannot know that it was older. */
+	/*
+	 * Losing the older slot also counts as damage, because recovery cannot tell whether the
+	 * lost slot held the older or the newer hard state.
+	 */
 	pos = raft_disk_state_pos(env->st.generation + 1);
 	memset(env->p + pos, 0, RAFT_DISK_SLOT);
 	expect_bad(env, RAFT_DISK_STATE, 0);
 }
 
-/* Startup reconciles the term and commit index with the records, and begins a new epoch. */
+/*
+ * Startup corrects the stored term and commit index to agree with the records.  It also increments
+ * the epoch, a counter that distinguishes new records from leftovers on disk.
+ */
 static void case_boot(struct disk_env *env)
 {
 	u64 epoch;
@@ -399,15 +412,18 @@ static void case_boot(struct disk_env *env)
 	env->st.promise = 300000000;
 	img_next_state(env);
 	img_boot(env);
-	/* The last record's term is above the stored term, so it wins and the vote is cleared. */
+	/* The node adopts the last record's term, which is higher, and clears its vote. */
 	CASE_EXPECT(env, env->st.term == 2 && env->st.vote == 0);
 	CASE_EXPECT(env, env->st.commit == 6 && env->st.incarnation == 1001);
 	CASE_EXPECT(env, env->st.epoch == epoch + 1 && env->st.stale_from == 7);
 	CASE_EXPECT(env, env->st.durable == 6);
-	/* The length of the vote lease survives the restart. */
+	/* The length of time for which the node has promised not to vote survives the restart. */
 	CASE_EXPECT(env, env->st.promise == 300000000);
 	expect_clean(env, 6);
-	/* An incarnation far in the future (the year 2165) is reset to the current time. */
+	/*
+	 * The incarnation is a timestamp that identifies one run of the node.  If it lies far in
+	 * the future (here by over a century), startup resets it to the current time.
+	 */
 	env->st.incarnation = 6150000000000000000ULL;
 	env->st.history = 77;
 	env->st.conflict = 5;
@@ -418,7 +434,7 @@ static void case_boot(struct disk_env *env)
 	expect_clean(env, 6);
 }
 
-/* --- the decision tree -------------------------------------------------- */
+/* --- recovery: clean, torn or damaged ----------------------------------- */
 
 /* Recovery finds all records of an undamaged log, and reports a clean end. */
 static void case_clean(struct disk_env *env)
@@ -447,7 +463,10 @@ static void case_full(struct disk_env *env)
 	expect_clean(env, 8);
 }
 
-/* If only a prefix of the last write is on disk, recovery keeps exactly its complete records. */
+/*
+ * If only a prefix of the last write is on disk, recovery keeps the complete records in that
+ * prefix, and drops the rest of the write.
+ */
 static void case_torn_prefix(struct disk_env *env)
 {
 	u32 bytes, cut, block = 512;
@@ -500,7 +519,10 @@ static void case_torn_sectors(struct disk_env *env)
 	}
 }
 
-/* A corrupt record in the last write counts as torn, even if valid records follow it. */
+/*
+ * Recovery treats a corrupt record in the last write as a torn write, even if valid records follow
+ * the corrupt one.
+ */
 static void case_torn_middle(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -516,7 +538,10 @@ static void case_torn_middle(struct disk_env *env)
 	expect_clean(env, 4);
 }
 
-/* A bad record counts as damage if a later write proves that it was durable. */
+/*
+ * If a later write follows a bad record, that record must have been durable.  Recovery therefore
+ * reports damage, and not a torn write.
+ */
 static void case_damaged_middle(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -541,7 +566,10 @@ static void case_damaged_middle(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_PLACE, 1);
 }
 
-/* A bad record in the last write counts as damage if the hard state marks it as durable. */
+/*
+ * If the hard state marks a bad record as durable, recovery reports damage and not a torn write,
+ * even though the record belongs to the last write.
+ */
 static void case_damaged_durable(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -560,7 +588,10 @@ static void case_damaged_durable(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_CHAIN, 6);
 }
 
-/* An intact record counts as damage if it breaks the checksum chain or lowers the term. */
+/*
+ * Each record contains the previous record's checksum.  An otherwise intact record counts as damage
+ * if that checksum is wrong, or if its term is below the previous record's term.
+ */
 static void case_damaged_chain(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -572,14 +603,19 @@ static void case_damaged_chain(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_FIELD, 7);
 }
 
-/* A record with a newer epoch than the hard state's shows that a hard state write was lost. */
+/*
+ * Each restart or truncation increments the epoch in the hard state, and later records carry that
+ * epoch.  A record with a higher epoch than the hard state thus reveals a lost hard state write.
+ */
 static void case_state_lost(struct disk_env *env)
 {
 	img_small(env, 512);
 	env->st.epoch++;
 	img_write(env, 1, 2, 10);	/* no hard state has this epoch */
 	expect_bad(env, RAFT_DISK_STATE_LOST, 7);
-	/* Recovery also finds such a record after a gap at the end of the log. */
+	/*
+	 * Recovery also finds a record with too high an epoch if a gap separates it from the log.
+	 */
 	img_small(env, 512);
 	env->st.epoch++;
 	env->tail.pos = raft_disk_round_up(env->tail.pos, 512) + 512;
@@ -587,7 +623,7 @@ static void case_state_lost(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_STATE_LOST, 7);
 }
 
-/* Recovery ignores truncated records that are still on disk. */
+/* Truncating the log leaves the discarded records on disk.  Recovery ignores them. */
 static void case_stale(struct disk_env *env)
 {
 	u32 block;
@@ -616,7 +652,10 @@ static void case_stale(struct disk_env *env)
 	}
 }
 
-/* Truncated records that share a block with live ones are not mistaken for their replacements. */
+/*
+ * If the log is truncated in the middle of a block, the discarded records stay in that block.
+ * Recovery does not mistake them for the new records with the same indexes.
+ */
 static void case_stale_in_block(struct disk_env *env)
 {
 	img_format(env, 4096, 65536);

@@ -2,11 +2,14 @@
 /*
  * disk_damage_cases.h - tests how a node starts from a damaged log.  Part of disk_cases.h.
  *
- * The node keeps the valid prefix and stores its reach: the last index before the damage occurred,
- * or RAFT_REACH_LOST if that index is unknown.
+ * The node keeps the valid prefix of the log.  It also stores the "reach", which is the index at
+ * which the log ended before it was damaged, or RAFT_REACH_LOST if that index is unknown.
  */
 
-/* Expect repairable damage after record @last, in a log that used to end at @reach in @term. */
+/*
+ * Expect recovery to find repairable damage after record @last, and to report that the log used to
+ * end with an entry of index @reach and term @term.
+ */
 static void expect_mends(struct disk_env *env, u64 last, u64 reach, u64 term)
 {
 	CASE_EXPECT(env, img_recover(env) == -EILSEQ);
@@ -34,7 +37,7 @@ static void expect_boots(struct disk_env *env, u64 last, u64 reach, u64 term)
 	expect_clean(env, last);
 	CASE_EXPECT(env, env->s.state.reach == reach);
 	CASE_EXPECT(env, env->s.state.reach_term == term);
-	/* New records must not be confused with the leftovers after the damage. */
+	/* Recovery must not confuse new records with the old ones beyond the damaged record. */
 	img_write(env, 1, 9, 10);
 	expect_clean(env, last + 1);
 	img_write(env, 2, 9, 500);
@@ -65,7 +68,10 @@ static void damage_middle(struct disk_env *env)
 	env->p[img_pos(env, 2) + 130] ^= 1;
 	env->p[img_pos(env, 4) + 130] ^= 1;
 	expect_boots(env, 1, 6, 2);
-	/* The header of the last durable record is corrupt too, so the former end is unknown. */
+	/*
+	 * The header of the last durable record is corrupt too, so recovery cannot tell where the
+	 * log used to end.
+	 */
 	img_small(env, 512);
 	img_durable(env);
 	img_next_state(env);
@@ -74,7 +80,10 @@ static void damage_middle(struct disk_env *env)
 	expect_boots(env, 1, RAFT_REACH_LOST, 0);
 }
 
-/* After damage at the end, the log's former end is known only if the last header is intact. */
+/*
+ * If the last records are damaged, recovery can tell where the log used to end only if the header
+ * of the very last record is intact.
+ */
 static void damage_end(struct disk_env *env)
 {
 	/* Erase records 4 to 6, which the hard state marks as durable. */
@@ -97,7 +106,11 @@ static void damage_end(struct disk_env *env)
 	expect_boots(env, 5, RAFT_REACH_LOST, 0);
 }
 
-/* Damage resets the commit index, because a truncated record may replace the damaged one. */
+/*
+ * If damage ends the log before the last record that is marked as durable, the node resets its
+ * commit index.  In place of the damaged record, recovery may have picked up an uncommitted record
+ * that a log truncation left on disk.
+ */
 static void damage_stale(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -137,7 +150,10 @@ static void state_truncated_lost(struct disk_env *env, u64 index)
 	expect_boots(env, index - 1, RAFT_REACH_LOST, 0);
 }
 
-/* A node can start after losing one hard state slot, but the log's former end is then unknown. */
+/*
+ * A node can start after losing one of the two slots that hold its hard state, but it cannot tell
+ * where its log used to end.
+ */
 static void damage_state(struct disk_env *env)
 {
 	u32 slot;
@@ -152,10 +168,11 @@ static void damage_state(struct disk_env *env)
 		expect_boots(env, 6, RAFT_REACH_LOST, 0);
 	}
 	/*
-	 * Lose the hard state that recorded a truncation.  The record written after it is dropped.
+	 * Destroy the hard state that recorded a truncation.  Recovery drops the record that was
+	 * appended after the truncation.
 	 */
 	state_truncated_lost(env, 5);
-	/* Repeat with a truncation whose old record is not overwritten. */
+	/* Repeat with a truncation at index 3, where the discarded record stays intact on disk. */
 	state_truncated_lost(env, 3);
 	/* If both slots are lost, the log cannot be repaired. */
 	img_small(env, 512);
@@ -164,7 +181,10 @@ static void damage_state(struct disk_env *env)
 	CASE_EXPECT(env, !env->s.mends);
 }
 
-/* New damage never lowers the reach (the log's former end) that earlier damage has stored. */
+/*
+ * After damage, the hard state records where the log used to end (the "reach").  Further damage
+ * never lowers that position, which is compared by term first and then by index.
+ */
 static void damage_reach(struct disk_env *env)
 {
 	img_small(env, 512);
@@ -216,7 +236,10 @@ static void damage_unread(struct disk_env *env)
 	CASE_EXPECT(env, env->s.mends && env->s.bad.reason == RAFT_DISK_UNREAD);
 	CASE_EXPECT(env, env->s.tail.index == 1);
 	CASE_EXPECT(env, env->s.reach == 3 && env->s.reach_term == 2);
-	/* An unreadable block at the tail may hold any records, so the former end is unknown. */
+	/*
+	 * An unreadable block at the tail may hold any number of records, so recovery cannot tell
+	 * where the log used to end.
+	 */
 	CASE_EXPECT(env, unread_at(env, img_pos(env, 3)) == -EILSEQ);
 	CASE_EXPECT(env, env->s.mends && env->s.reach == RAFT_REACH_LOST);
 	/* An unreadable block in the free space far beyond the tail is harmless. */
@@ -226,7 +249,10 @@ static void damage_unread(struct disk_env *env)
 	CASE_EXPECT(env, unread_at(env, 0) == -EIO);
 }
 
-/* Recovery finds a wrapped log's former end, even if the damage is before the wrap. */
+/*
+ * In a log that has wrapped around the end of the file, recovery finds where the log used to end,
+ * even if the damaged record comes before the wraparound.
+ */
 static void damage_ring(struct disk_env *env)
 {
 	u64 i, last, term;

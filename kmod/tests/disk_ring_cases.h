@@ -12,8 +12,9 @@
 #define RING_BYTES	8192
 
 /*
- * Build a wrapped log with records 13 to 17 in lap 2, and records 18 and 19 in lap 3.  Two blocks
- * stay unused at the end of lap 2, because record 18 needs three.
+ * Build a log that wraps around the end of the file.  Records 13 to 17 are written in lap 2 (a lap
+ * is one pass through the file), and records 18 and 19 in lap 3.  Two blocks stay unused at the end
+ * of lap 2, because record 18 needs three.
  */
 static void ring_small(struct disk_env *env)
 {
@@ -34,7 +35,10 @@ static void ring_small(struct disk_env *env)
 	CASE_EXPECT(env, env->tail.lap == 3 && env->tail.index == 19);
 }
 
-/* The log recovers cleanly after each write and compaction, over more than ten laps. */
+/*
+ * The log recovers cleanly after each write and each compaction, while it wraps around the end of
+ * the file more than ten times.
+ */
 static void ring_wraps(struct disk_env *env)
 {
 	u64 i;
@@ -60,7 +64,10 @@ static void ring_wraps(struct disk_env *env)
 	CASE_EXPECT(env, env->tail.index == IMG_ENTRIES - 1 && !env->s.records);
 }
 
-/* Recovery handles a record or a base that ends exactly at the end of the ring. */
+/*
+ * Recovery handles a record that ends exactly at the end of the ring buffer, even after the log has
+ * been compacted up to that record.
+ */
 static void ring_exact(struct disk_env *env)
 {
 	u64 i;
@@ -142,7 +149,10 @@ static void ring_truncate(struct disk_env *env)
 		img_write(env, 2, 5, 900);
 		expect_clean(env, i + 2);
 	}
-	/* Truncate back into lap 2.  A small record still fits there, but a large one wraps. */
+	/*
+	 * Truncate the log to before the wraparound.  A small record still fits at the end of the
+	 * file, but a large record goes to the start.
+	 */
 	ring_small(env);
 	img_truncate(env, 18);
 	img_write(env, 1, 4, 100);
@@ -212,17 +222,20 @@ static void ring_tear_after(struct disk_env *env, u32 len)
 	}
 }
 
-/* A torn write over the previous lap loses no earlier record, whichever sectors are missing. */
+/*
+ * A torn write over old, compacted records loses none of the log's earlier records, whichever
+ * sectors of the write are missing.
+ */
 static void ring_torn(struct disk_env *env)
 {
-	/* Tear the first write of a lap, and then the second. */
+	/* Tear the first write after the log wraps around, and then the second write. */
 	ring_tear_after(env, 100);
 	CASE_EXPECT(env, env->start == env->sb.data_start);
 	ring_tear_after(env, 1300);
 	CASE_EXPECT(env, env->start > env->sb.data_start);
 }
 
-/* Recovery reports the index of a damaged record on either side of the wrap. */
+/* Recovery reports the index of a damaged record on either side of the wraparound. */
 static void ring_damaged(struct disk_env *env)
 {
 	u64 i;
@@ -236,7 +249,10 @@ static void ring_damaged(struct disk_env *env)
 		memset(env->p + img_pos(env, i), 0, 128);
 		expect_bad(env, RAFT_DISK_NO_RECORD, i);
 	}
-	/* Lose the write of record 20, so that its blocks still hold the previous lap. */
+	/*
+	 * Simulate a lost write of record 20: its blocks keep their data from before the log
+	 * wrapped around.
+	 */
 	ring_small(env);
 	img_cut(env, 17);
 	i = raft_disk_round_up(env->at[19].pos, 512);
@@ -247,7 +263,10 @@ static void ring_damaged(struct disk_env *env)
 	CASE_EXPECT(env, img_recover(env) == -EILSEQ && env->s.bad.index == 20);
 }
 
-/* Recovery detects an outdated hard state whose first records the next lap has overwritten. */
+/*
+ * Recovery detects a lost hard state write if the surviving hard state places the start of the log
+ * at records that have since been overwritten.
+ */
 static void ring_state_lost(struct disk_env *env)
 {
 	u8 *copy = env->p + IMG_SIZE / 2;
@@ -267,7 +286,10 @@ static void ring_state_lost(struct disk_env *env)
 	expect_bad(env, RAFT_DISK_STATE_LOST, 5);
 }
 
-/* Recovery rejects a hard state that has a valid checksum but an impossible base. */
+/*
+ * Recovery rejects a hard state that has a valid checksum but impossible values for the start of
+ * the log (the "base").
+ */
 static void ring_base_bad(struct disk_env *env)
 {
 	ring_small(env);
@@ -292,7 +314,10 @@ static void ring_base_bad(struct disk_env *env)
 	env->st.base.crc ^= 1;
 	img_next_state(env);
 	expect_bad(env, RAFT_DISK_CHAIN, 13);
-	/* The base is three laps older than the records, and the first record is missing. */
+	/*
+	 * The records claim that the log has wrapped around three times more often than the hard
+	 * state says.  In addition, the first record is missing.
+	 */
 	img_format(env, 512, 32768);
 	img_boot(env);
 	env->st.base.lap = 3;
@@ -304,7 +329,10 @@ static void ring_base_bad(struct disk_env *env)
 	img_next_state(env);
 	memset(env->p + RAFT_DISK_DATA_POS, 0, 512);
 	CASE_EXPECT(env, img_recover(env) == -EILSEQ && !env->s.mends);
-	/* The base is one lap too new, so the durable records look like leftovers. */
+	/*
+	 * The hard state counts one wraparound too many, so the durable records look like leftovers
+	 * from an earlier pass through the file.
+	 */
 	ring_small(env);
 	env->st.base.lap++;
 	img_next_state(env);

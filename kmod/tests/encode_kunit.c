@@ -8,7 +8,10 @@
 #include "lib/payload.h"
 #include "net/internal.h"
 
-/* A leader with three fetched entries.  Node 2 is a witness. */
+/*
+ * A leader that has read three entries back from disk.  Node 2 is a witness, so it is sent the
+ * entries without their commands.
+ */
 struct leader {
 	struct raft core;
 	struct raft_extent fetched;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * expect.h - the assertion of the *_cases.h files, which works in KUnit and on the host.
+ * expect.h - the assertion macro for the *_cases.h files, which works in KUnit and in user space.
  */
 #ifndef _RAFT_TESTS_EXPECT_H
 #define _RAFT_TESTS_EXPECT_H
 
 /*
  * Fail and end the running case unless @cond holds.  In the kernel, @env->ctx is the struct kunit.
- * On the host, it is the name of the case, and a failure ends the program.
+ * In user space, @env->ctx is the name of the case, and a failure ends the program.
  */
 #define CASE_EXPECT(env, cond) case_expect((env)->ctx, (cond), #cond, __FILE__, __LINE__)
 

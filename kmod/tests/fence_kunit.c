@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fence_kunit.c - tests arming a fence while the machine suspends.  A fence restarts a machine
- * whose service outlives the leader's lease.
+ * fence_kunit.c - tests arming a fence while the machine suspends.
+ *
+ * A fence is a watchdog for a service that may run only on the leader.  It restarts the machine if
+ * the service keeps running after the leader's lease has expired.
  */
 #include <kunit/test.h>
 #include <linux/delay.h>
@@ -24,9 +26,11 @@ static void arm_work(struct work_struct *work)
 }
 
 /*
- * Arming a fence waits for a suspend in progress, and fails if the node no longer leads.
+ * raft_fence_arm() waits until a system suspend is over, and then fails if the node is no longer
+ * the leader.
  *
- * A fence that was armed during the suspend would restart the machine on resume.
+ * The fence is a watchdog on the leader's lease.  If it were armed during the suspend, it would
+ * restart the machine on resume.
  */
 static void raft_fence_test_suspend(struct kunit *test)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * frag_golden.h - generates the reference datagrams of the transport, for KUnit and the host.
+ * frag_golden.h - generates the reference datagrams of the transport, for KUnit and user space.
  *
- * They cover fragments, acknowledgments of fragments, and several messages in one datagram.
+ * The datagrams cover fragments, acknowledgments of fragments, and several messages in one
+ * datagram.
  */
 #ifndef _RAFT_FRAG_GOLDEN_H
 #define _RAFT_FRAG_GOLDEN_H
@@ -24,7 +25,7 @@
  * @msg: the message to send, of FRAG_GOLDEN_LONG bytes
  * @lent: the receiver's buffer for a long message, of FRAG_GOLDEN_LONG bytes
  * @packet: the datagram being built
- * @bad: out: a datagram could not be built, or the receiver rejected it
+ * @bad: set if a datagram could not be built, or if the receiver rejected one
  */
 struct frag_golden {
 	void (*emit)(struct frag_golden *g, const char *name, const u8 *gram,
@@ -38,7 +39,7 @@ struct frag_golden {
 	bool bad;
 };
 
-/* Emit fragment @i of a message of @total bytes, and pass it to the receiver. */
+/* Emit fragment @i of a message of @total bytes, and pass the fragment to the receiver. */
 static inline void frag_golden_fragment(struct frag_golden *g, const char *name,
 					u32 total, u32 i, struct raft_frag *f)
 {
@@ -74,7 +75,7 @@ static inline void frag_golden_fragment(struct frag_golden *g, const char *name,
 		g->bad = true;
 }
 
-/* Emit the receiver's reply to fragment @f, which lists the fragments that have arrived. */
+/* Emit the receiver's reply to fragment @f.  The reply lists the fragments that have arrived. */
 static inline void frag_golden_ask(struct frag_golden *g, const char *name,
 				   const struct raft_frag *f)
 {

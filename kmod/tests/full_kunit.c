@@ -18,7 +18,7 @@ static void raft_full_test_transitions(struct kunit *test)
 	raft_full_refused(&f, 100);
 	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, 5));
 	KUNIT_EXPECT_TRUE(test, f.told);
-	/* After a second refusal with less room, even one freed byte ends the full state. */
+	/* The log counts as full until it has more room than at the most recent refusal. */
 	raft_full_refused(&f, 50);
 	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 50, 5));
 	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 51, 5));
@@ -38,7 +38,10 @@ static void raft_full_test_freed_before_check(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, 5));
 }
 
-/* A log that refused a large entry is not full while it accepts others and has ample room. */
+/*
+ * After refusing a large entry, a log stops counting as full if it accepts another entry and still
+ * has at least RAFT_FULL_LOW bytes free.
+ */
 static void raft_full_test_small_entries_fit(struct kunit *test)
 {
 	struct raft_full f = { };

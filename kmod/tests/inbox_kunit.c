@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * inbox_kunit.c - tests the owner thread's input queues: the inbox of requests, and the ring of the
- * WAL's completion reports.
+ * inbox_kunit.c - tests two input queues of the thread that runs a Raft group (the "owner thread"):
+ * the inbox of requests, and the ring buffer in which the write-ahead log reports completed writes.
  */
 #include <kunit/test.h>
 #include <linux/completion.h>
@@ -44,7 +44,7 @@ static void raft_inbox_test_order(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, !raft_inbox_take(&inbox, &full));
 }
 
-/* A full inbox refuses a request, and the next raft_inbox_take() reports that it was full. */
+/* A full inbox refuses a request, and the next raft_inbox_take() reports the overflow. */
 static void raft_inbox_test_bound(struct kunit *test)
 {
 	struct raft_inbox inbox;
@@ -163,7 +163,10 @@ static void reports_expect(struct kunit *test, struct raft_reports *r, u64 seq,
 	KUNIT_EXPECT_EQ(test, report.error, 0);
 }
 
-/* Completion reports keep their order, and in a full ring a new report replaces the last one. */
+/*
+ * Reports of completed writes leave the ring buffer in order.  If the ring is full, a new report
+ * replaces the newest one in the ring.
+ */
 static void raft_inbox_test_reports(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);
@@ -179,14 +182,19 @@ static void raft_inbox_test_reports(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, raft_reports_take(r, &report));
 }
 
-/* Reports up to the limit of raft_reports_quiet() do not wake the owner thread, but errors do. */
+/*
+ * raft_reports_quiet() suppresses the wakeup for completed writes up to a given sequence number.  A
+ * failed write always causes a wakeup.
+ */
 static void raft_inbox_test_reports_quiet(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);
 
 	KUNIT_EXPECT_FALSE(test, raft_reports_quiet(r, 2));
 	KUNIT_EXPECT_FALSE(test, reports_put(r, 1, 101, 0));
-	/* Lowering the limit reveals that an unread report has missed its wakeup. */
+	/*
+	 * Lowering the limit returns true, because a report that caused no wakeup is still unread.
+	 */
 	KUNIT_EXPECT_TRUE(test, raft_reports_quiet(r, 0));
 	KUNIT_EXPECT_TRUE(test, reports_put(r, 2, 102, 0));
 	KUNIT_EXPECT_FALSE(test, raft_reports_quiet(r, 3));
@@ -196,9 +204,10 @@ static void raft_inbox_test_reports_quiet(struct kunit *test)
 }
 
 /*
- * A full ring never merges a report that has an entry into a later report that has none.
+ * If the ring is full, a completion report that names a log entry stays separate from a later
+ * report that names none.
  *
- * The later batch may have truncated that entry.
+ * A merged report would declare the entry durable, although the later write may have truncated it.
  */
 static void raft_inbox_test_reports_unmerged(struct kunit *test)
 {
@@ -217,7 +226,7 @@ static void raft_inbox_test_reports_unmerged(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, raft_reports_take(r, &report));
 }
 
-/* An error report gets into a full ring, and no later report replaces it. */
+/* An error report is queued even if the ring is full, and no later report replaces the error. */
 static void raft_inbox_test_reports_error(struct kunit *test)
 {
 	struct raft_reports *r = reports_new(test);

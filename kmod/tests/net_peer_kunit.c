@@ -85,7 +85,9 @@ static void raft_net_peer_test_configure(struct kunit *test)
 			ntohl(((struct sockaddr_in *)&three->addr)->sin_addr.s_addr),
 			0x0a000063);
 
-	/* A removed member keeps its address, so that it can be told of its removal. */
+	/*
+	 * The table keeps a removed member's address, so that the node can be told of its removal.
+	 */
 	raft_net_peer_configure(rs, members(test, 1, 2));
 	KUNIT_EXPECT_EQ(test, count(rs, true), 1);
 	KUNIT_EXPECT_PTR_EQ(test, raft_net_peer_find(rs, 3), three);
@@ -99,7 +101,10 @@ static void raft_net_peer_test_configure(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, three->addr_len, 0);
 }
 
-/* At the limit of non-members, a new one replaces the least recently seen. */
+/*
+ * The peer table admits RAFT_NONMEMBERS nodes from outside the configuration.  A further non-member
+ * replaces the one that was seen least recently.
+ */
 static void raft_net_peer_test_nonmembers(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table(test);
@@ -152,7 +157,10 @@ static struct raft_net_peers *new_table_with_pool(struct kunit *test)
 	return rs;
 }
 
-/* Each peer gets its own fragment buffer, which is reset when another node takes over the slot. */
+/*
+ * Each peer gets its own buffer for fragmented messages.  The buffer is reset when another node
+ * takes over the peer's slot in the table.
+ */
 static void raft_net_peer_test_frag_buffers(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table_with_pool(test);
@@ -210,7 +218,7 @@ static void raft_frag_pool_test_reuse(struct kunit *test)
 	raft_frag_pool_exit(pool);
 }
 
-/* A peer's fragment buffer returns to the pool once it has been idle for RAFT_FRAG_LIFE. */
+/* A fragment buffer that a peer has not used for RAFT_FRAG_LIFE goes back to the pool. */
 static void raft_net_peer_test_idle_buffers(struct kunit *test)
 {
 	struct raft_net_peers *rs = new_table_with_pool(test);
@@ -241,7 +249,10 @@ static void raft_net_peer_test_idle_buffers(struct kunit *test)
 	raft_frag_pool_exit(pool);
 }
 
-/* A deferred commit notification is canceled only by a message that announces the same commit. */
+/*
+ * A leader may delay a message that only announces a new commit index.  The delayed message is
+ * canceled only if another message lets the follower commit up to that index.
+ */
 static void raft_net_peer_test_commit_notify(struct kunit *test)
 {
 	static const struct {
@@ -283,10 +294,11 @@ static void raft_net_peer_test_commit_notify(struct kunit *test)
 }
 
 /*
- * A new term resets the highest index that a peer is known to have.
+ * A new term resets peer->moved.ahead, the highest index that the peer is known to have.
  *
- * Otherwise a follower with a complete log would seem to lag, and would keep copying its replies to
- * an address of the leader that is not in the configuration.
+ * If a leader sends from an address other than its configured one, a follower that lags behind this
+ * index also sends its replies to that address.  With an index left over from an earlier term, even
+ * a follower with a complete log would keep doing so.
  */
 static void raft_net_peer_test_new_term(struct kunit *test)
 {

@@ -54,7 +54,10 @@ static u32 seal(struct sender *s, const void *data, u32 len, bool bulk)
 	return raft_keys_seal(&s->link, &s->peer, &s->frame, &frag, bulk);
 }
 
-/* Encrypt @data and return the nonce's salt.  Then rewind the counter, as a VM rollback would. */
+/*
+ * Encrypt @data and return the salt, the part of the nonce that is a hash of the datagram.  Then
+ * rewind the nonce counter, as restoring a VM snapshot would.
+ */
 static u64 salt_after_rollback(struct sender *s, const void *data, u32 len)
 {
 	u64 salt;
@@ -73,7 +76,7 @@ static bool opens(struct sender *s, u32 size)
 	       !raft_keys_open(&s->link, s->frame.bytes, &f);
 }
 
-/* The nonce's salt depends on the length of the datagram, and on each of its bytes. */
+/* The salt (the hashed part of a nonce) depends on a datagram's length and on all its bytes. */
 static void raft_nonce_test_bytes(struct kunit *test)
 {
 	struct sender *s = test->priv;
@@ -92,7 +95,7 @@ static void raft_nonce_test_bytes(struct kunit *test)
 }
 
 /*
- * Two messages with equal CRCs get different salts.
+ * Two messages with equal CRCs get different nonces, even if the nonce counter repeats.
  *
  * Such messages are common: all records that end with their own CRC have the same overall CRC.
  */
@@ -140,7 +143,10 @@ static void raft_nonce_test_forgery(struct kunit *test)
 	const u8 data[160] = {};
 	u32 i, size;
 
-	/* Skip the key id: an unknown id is logged, and this test has no group to log it for. */
+	/*
+	 * Leave the key id intact.  An unknown key id causes a kernel log message, which needs a
+	 * Raft group that this test does not set up.
+	 */
 	for (i = RAFT_SEAL_HEAD - 16; i < RAFT_SEAL_HEAD + sizeof(data) + RAFT_SEAL_TAG; i++) {
 		size = seal(s, data, sizeof(data), false);
 		s->frame.bytes[i] ^= 0x10;

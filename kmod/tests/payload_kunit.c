@@ -41,7 +41,10 @@ static void raft_payload_test_page(struct kunit *test)
 	raft_payload_put(p);
 }
 
-/* Payloads that share a block do not overlap, and stay valid when their neighbors are freed. */
+/*
+ * Payloads that are carved from one allocation do not overlap, and each stays valid when its
+ * neighbors are freed.
+ */
 static void raft_payload_test_carve(struct kunit *test)
 {
 	struct raft_payload *p[64], *block = NULL;
@@ -60,7 +63,10 @@ static void raft_payload_test_carve(struct kunit *test)
 	}
 }
 
-/* A shared block is allocated only for several payloads, each of which holds a reference to it. */
+/*
+ * raft_payload_carve() allocates a shared block of memory only if more payloads will follow.  Each
+ * payload in the block holds a reference to the block.
+ */
 static void raft_payload_test_block(struct kunit *test)
 {
 	struct raft_payload *a, *b, *block = NULL;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * printk_kunit.c - tests the owner thread's deferred and rate-limited kernel log messages.
+ * printk_kunit.c - tests the deferred, rate-limited printk() of the thread that runs a Raft group.
  */
 #include <kunit/test.h>
 #include <linux/module.h>
@@ -35,7 +35,7 @@ static void raft_printk_test_limits(struct kunit *test)
 	raft_printk_flush(other);
 }
 
-/* A new format string is printed even if all rate limit slots are in use. */
+/* A message with a new format string is printed even if the table of rate limits is full. */
 static void raft_printk_test_topics(struct kunit *test)
 {
 	/* Formats are compared by address, so each suffix of this string is a new format. */

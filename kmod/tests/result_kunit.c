@@ -79,9 +79,7 @@ static void done(struct raft_results *rs)
 	raft_result_free(rs);
 }
 
-/*
- * Each waiter gets the result for its own index, regardless of the order in which they registered.
- */
+/* Each waiter gets the result for its own log index, in whatever order the waiters registered. */
 static void raft_result_test_order(struct kunit *test)
 {
 	static const u64 index[] = { 7, 3, 9, 5, 3 };
@@ -100,7 +98,7 @@ static void raft_result_test_order(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, byte, 'c');
 	KUNIT_EXPECT_EQ(test, look(rs, &w[4], &byte), RAFT_RESULT_GIVEN);
 	KUNIT_EXPECT_EQ(test, look(rs, &w[3], &byte), RAFT_RESULT_LATE);
-	/* The state machine skips index 5, so that waiter gets no result. */
+	/* The state machine skips index 5, so the waiter for index 5 gets no result. */
 	give(test, rs, 7, 0, 'g', 10);
 	KUNIT_EXPECT_EQ(test, look(rs, &w[3], &byte), RAFT_RESULT_NONE);
 	KUNIT_EXPECT_EQ(test, look(rs, &w[0], &byte), RAFT_RESULT_GIVEN);
@@ -196,7 +194,10 @@ static void raft_result_test_byte_limit(struct kunit *test)
 	done(rs);
 }
 
-/* A waiter that gives up leaves nothing behind, whether or not its index was already known. */
+/*
+ * A waiter that gives up does not stay in the tree of waiters, whether it gives up before or after
+ * its log index becomes known.
+ */
 static void raft_result_test_leave(struct kunit *test)
 {
 	struct raft_results *rs = new_results(test);
@@ -212,7 +213,7 @@ static void raft_result_test_leave(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, RB_EMPTY_ROOT(&rs->wanted.rb_root));
 	raft_result_leave(rs, &w);
 	KUNIT_EXPECT_TRUE(test, RB_EMPTY_ROOT(&rs->wanted.rb_root));
-	/* Leaving releases a result that the waiter has not read. */
+	/* raft_result_leave() releases a result that the waiter has not read. */
 	raft_result_prepare(&w);
 	raft_result_want(rs, &w, 3, 0);
 	give(test, rs, 3, 0, 'a', 1);
@@ -232,7 +233,7 @@ static void raft_result_test_leave(struct kunit *test)
 	done(rs);
 }
 
-/* Closing wakes all waiters, even if there are so many that a worker must finish the job. */
+/* raft_result_close() wakes all waiters, even if it must defer some of them to a work item. */
 static void raft_result_test_crowd(struct kunit *test)
 {
 	const int n = 200;

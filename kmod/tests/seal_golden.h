@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * seal_golden.h - a reference encrypted datagram, on which the kernel's and the host's
- * ciphers must agree.
+ * seal_golden.h - a reference encrypted datagram.  The ciphers in the kernel and in user space must
+ * both produce it.
  */
 #ifndef _RAFT_SEAL_GOLDEN_H
 #define _RAFT_SEAL_GOLDEN_H

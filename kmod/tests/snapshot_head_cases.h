@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * snapshot_head_cases.h - tests the header of a snapshot file, in KUnit and on the host.
+ * snapshot_head_cases.h - tests the header of a snapshot file, in KUnit and in user space.
  */
 #ifndef _RAFT_SNAPSHOT_HEAD_CASES_H
 #define _RAFT_SNAPSHOT_HEAD_CASES_H
@@ -88,7 +88,7 @@ static inline void slot_torn(struct slot_env *env)
 		memcpy(env->buf + i * RAFT_SNAPSHOT_HEAD_COPY, copy, sizeof(copy));
 		CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));
 		CASE_EXPECT(env, slot_equal(&got, &b));
-		/* If the file's first header write is torn, the other copy is still zero. */
+		/* If the very first header write to a file is torn, one copy is still all zeros. */
 		raft_snapshot_head_encode(&a, env->buf);
 		memset(env->buf + i * RAFT_SNAPSHOT_HEAD_COPY, 0, RAFT_SNAPSHOT_HEAD_COPY);
 		CASE_EXPECT(env, !raft_snapshot_head_decode(&got, env->buf, SLOT_BYTES));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_kunit.c - tests races between the threads that handle snapshots: the owner thread, the
- * snapshot worker, and processes that take a snapshot or compact the log.
+ * snapshot_kunit.c - tests races between the threads that handle snapshots: the thread that runs
+ * the Raft group (the "owner thread"), the worker that does snapshot I/O, and processes that take a
+ * snapshot or compact the log.
  *
  * No case uses a disk.  The worker refuses an incoming snapshot by reporting 0 stored bytes.
  */
@@ -28,7 +29,10 @@ static void no_work(struct work_struct *work)
 {
 }
 
-/* Return a minimal group.  The test acts as its owner thread, and calls the worker itself. */
+/*
+ * Return a minimal Raft group.  The test takes the place of the group's thread, and calls the
+ * snapshot worker's function directly.
+ */
 static struct raft_group *new_group(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
@@ -89,7 +93,10 @@ static void snapshot_floor(struct kunit *test)
 	}
 }
 
-/* Pass the chunk at @offset from the core to the worker's queue, which drops it. */
+/*
+ * Simulate receiving the snapshot chunk at @offset while the worker's queue is full, so that the
+ * chunk is dropped.
+ */
 static void lose_chunk(struct raft_group *g, const struct raft_snapshot *of,
 		       u64 offset)
 {
@@ -113,7 +120,8 @@ static void lose_chunk(struct raft_group *g, const struct raft_snapshot *of,
 }
 
 /*
- * The report of a dropped chunk overrides the success report of the chunk stored before it.
+ * If one snapshot chunk is stored and the next is dropped, the worker reports the loss, and not the
+ * earlier success.
  *
  * Otherwise the leader would never resend the last chunk of a snapshot.
  */
@@ -142,7 +150,10 @@ static void snapshot_lost_chunk(struct kunit *test)
 	flush_work(&s->work);
 }
 
-/* An incoming snapshot is refused only once a local snapshot has really begun. */
+/*
+ * A snapshot from the leader is refused once the node has begun to write a snapshot of its own, but
+ * not while that attempt may still fail with -EBUSY.
+ */
 static void snapshot_local_and_incoming(struct kunit *test)
 {
 	static const struct raft_snapshot of = {
@@ -156,7 +167,10 @@ static void snapshot_local_and_incoming(struct kunit *test)
 	s->install = true;
 	s->slot[1].head.state = RAFT_SLOT_PARTIAL;
 	s->slot[1].head.of = of;
-	/* The spare slot is still open and the log has room, so a local snapshot gets -EBUSY. */
+	/*
+	 * A reader still has the spare snapshot file open, and the log is not short of room, so an
+	 * attempt to take a snapshot fails with -EBUSY.
+	 */
 	s->slot[1].opens = 1;
 	g->priv->wal_last.size = SZ_64M;
 	g->priv->wal_last.room = SZ_64M;
@@ -164,7 +178,10 @@ static void snapshot_local_and_incoming(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, raft_snapshot_take(g, NULL, false, 5, 0, &bytes), -EBUSY);
 	KUNIT_EXPECT_FALSE(test, s->taking);
 
-	/* Hold the mutex like a process that may yet get -EBUSY.  The worker must wait. */
+	/*
+	 * Hold the mutex, as a process does while it checks whether it can take a snapshot.  The
+	 * worker must wait for the outcome.
+	 */
 	mutex_lock(&s->fill);
 	INIT_WORK(&s->work, raft_snapshot_worker);
 	queue_work(s->wq, &s->work);
@@ -202,7 +219,10 @@ static void snapshot_older_refused(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, s->slot[1].content, 0);
 }
 
-/* A refused snapshot is neither stored nor installed until the core has seen the refusal. */
+/*
+ * After the worker has refused a snapshot, requests to store or install that snapshot are ignored
+ * until the protocol code has been told of the refusal.
+ */
 static void snapshot_refusal_pending(struct kunit *test)
 {
 	static const struct raft_snapshot of = {
@@ -217,7 +237,10 @@ static void snapshot_refusal_pending(struct kunit *test)
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_EQ(test, s->n_chunks, 0);
 	KUNIT_EXPECT_FALSE(test, s->install);
-	/* A chunk of another snapshot clears the refusal, so the first can be installed again. */
+	/*
+	 * A chunk of another snapshot clears the refusal, so a request to install the refused
+	 * snapshot is accepted again.
+	 */
 	lose_chunk(g, &(struct raft_snapshot) { .index = 11, .total = 400 }, 0);
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_TRUE(test, s->install);
@@ -230,7 +253,7 @@ static ssize_t read_canceled(struct kiocb *iocb, struct iov_iter *to)
 }
 
 /*
- * The core is told of a failed installation even if the file system's error is -ECANCELED.
+ * The worker reports a failed snapshot installation even if the file system's error is -ECANCELED.
  *
  * That errno also means that the group is stopping, in which case no report is needed.
  */
@@ -257,7 +280,11 @@ static void snapshot_install_canceled(struct kunit *test)
 	__fput_sync(slot->file);
 }
 
-/* A transfer to a witness detects a corrupt snapshot, and continues once the file is rewritten. */
+/*
+ * The sender verifies a snapshot's checksum even if it sends only the Raft metadata, as it does to
+ * a witness.  Once the corrupt file has been rewritten, the old mismatch no longer fails the
+ * transfer.
+ */
 static void snapshot_image_repaired(struct kunit *test)
 {
 	struct raft_snapshots *s = new_group(test)->snapshots;

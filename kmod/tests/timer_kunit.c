@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * timer_kunit.c - tests the timer that wakes the owner thread at a changing deadline.
+ * timer_kunit.c - tests the timer that wakes a Raft group's thread at the group's next deadline.
  *
  * The cases also pass on a slow machine.
  */
@@ -16,7 +16,7 @@
 #define MS	((u64)NSEC_PER_MSEC)
 #define FAR	(1000 * (u64)NSEC_PER_SEC)
 
-/* Return a group with only the fields that a timer needs.  The test acts as its owner thread. */
+/* Return a group with only the fields that a timer needs.  The test acts as the group's thread. */
 static struct raft_group_priv *make_group(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
@@ -55,7 +55,10 @@ static void await(struct kunit *test, struct raft_group_priv *p)
 	KUNIT_EXPECT_TRUE(test, woken(p));
 }
 
-/* A postponed timer wakes the owner only at the new deadline, and measures lateness from there. */
+/*
+ * If a deadline is postponed, the timer wakes the group's thread only at the new deadline.  The
+ * thread's wakeup latency is also measured from the new deadline.
+ */
 static void raft_timer_test_later(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
@@ -93,7 +96,7 @@ static void raft_timer_test_earlier(struct kunit *test)
 	raft_timer_stop(&p->timer);
 }
 
-/* A canceled deadline does not wake the owner thread, although the hrtimer still fires. */
+/* A canceled deadline does not wake the group's thread, although the hrtimer still fires. */
 static void raft_timer_test_canceled(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);
@@ -110,7 +113,7 @@ static void raft_timer_test_canceled(struct kunit *test)
 	raft_timer_stop(&p->timer);
 }
 
-/* Setting a deadline that has already fired does not wake the owner thread again. */
+/* Rearming the timer with the deadline for which it has just fired causes no second wakeup. */
 static void raft_timer_test_once(struct kunit *test)
 {
 	struct raft_group_priv *p = make_group(test);

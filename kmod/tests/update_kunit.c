@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * update_kunit.c - tests how the output of one core step becomes visible to other threads.
+ * update_kunit.c - tests how the output of one raft_step() becomes visible to other threads.
  */
 #include <kunit/test.h>
 
@@ -12,7 +12,10 @@
 #define TERM		7
 #define LEASE_NS	(3600 * NSEC_PER_SEC)
 
-/* Return a leader with a long lease.  Its fence is armed, but the fence's timer does not run. */
+/*
+ * Return a leader with a long lease.  Its fence (the watchdog that restarts the machine after the
+ * lease expires) is marked as armed, but the watchdog's timer is not started.
+ */
 static struct raft_group_priv *new_leader(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
@@ -37,7 +40,7 @@ static struct raft_group_priv *new_leader(struct kunit *test)
 	return p;
 }
 
-/* Return whether a leader still has its published lease after it sends a message of @type. */
+/* Make a leader send a message of @type, and return whether other threads still see its lease. */
 static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -46,7 +49,7 @@ static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 
 	KUNIT_ASSERT_NOT_NULL(test, up);
 	up->n_msgs = 1;
-	/* Mark the message as lazy: it is then only queued, so the test needs no socket. */
+	/* A message with .lazy set is only queued for later, so the test needs no socket. */
 	up->msgs[0] = (struct raft_msg) { .type = type, .flags = flags, .to = 2, .lazy = true };
 	raft_update_execute(p, up);
 	kept = p->g->pub.st.lease_until;
@@ -54,14 +57,20 @@ static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 	return kept;
 }
 
-/* Sending TimeoutNow ends the published lease at once, because the target may win immediately. */
+/*
+ * As soon as a leader sends TimeoutNow, other threads must see that its lease has ended, because
+ * the receiver may win an election immediately.
+ */
 static void raft_update_test_hand_over(struct kunit *test)
 {
 	KUNIT_EXPECT_TRUE(test, keeps_lease(test, RAFT_MSG_HEARTBEAT, 0));
 	KUNIT_EXPECT_FALSE(test, keeps_lease(test, RAFT_MSG_TIMEOUT_NOW, 0));
 }
 
-/* Granting a vote ends the published lease at once, but rejecting a vote request does not. */
+/*
+ * As soon as a leader grants a vote, other threads must see that its lease has ended.  Rejecting a
+ * vote request does not end the lease.
+ */
 static void raft_update_test_vote(struct kunit *test)
 {
 	KUNIT_EXPECT_TRUE(test, keeps_lease(test, RAFT_MSG_VOTE_RESP, RAFT_MSG_REJECT));
@@ -100,7 +109,10 @@ static void raft_update_test_second_voter(struct kunit *test)
 	KUNIT_EXPECT_LE(test, p->g->fence.until, raft_clock_ns());
 }
 
-/* A read fails with -ENOTCONN if the step that accepts it also removes this node from the group. */
+/*
+ * A read fails with -ENOTCONN if one raft_step() both accepts the read and removes this node from
+ * the group.
+ */
 static void raft_update_test_read_lost(struct kunit *test)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -116,7 +128,10 @@ static void raft_update_test_read_lost(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->result, -ENOTCONN);
 }
 
-/* A refused proposal does not mark the queue as full if the same step applies earlier proposals. */
+/*
+ * Refusing a proposal normally marks the request queue as full.  It does not if the same
+ * raft_step() applies earlier proposals, because that makes room again.
+ */
 static void raft_update_test_room(struct kunit *test)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
@@ -133,9 +148,10 @@ static void raft_update_test_room(struct kunit *test)
 }
 
 /*
- * When a node fails, its proposals are canceled only after its state has been published.
+ * When a node stops with a fatal error, it first makes its final state visible to other threads,
+ * and only then cancels the pending proposals.
  *
- * Part of a batch may have been applied, and the caller must be able to read those commands.
+ * Part of a batch of commands may have been applied, and the proposer must be able to read those.
  */
 static void raft_update_test_failed(struct kunit *test)
 {
@@ -151,7 +167,7 @@ static void raft_update_test_failed(struct kunit *test)
 	up->flags = RAFT_UP_FAILED;
 	raft_propose_taken(rq, up);
 	KUNIT_EXPECT_FALSE(test, completion_done(&w->done));
-	/* The dirty flag makes the owner thread publish the state before it answers callers. */
+	/* This flag makes the group's thread update the visible state before it answers callers. */
 	KUNIT_EXPECT_TRUE(test, rq->dirty);
 	raft_requests_answer(rq);
 	KUNIT_EXPECT_TRUE(test, completion_done(&w->done));

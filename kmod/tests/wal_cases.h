@@ -2,8 +2,9 @@
 /*
  * wal_cases.h - tests the write-ahead log (WAL) on a real file.
  *
- * Each case acts as the owner thread: it submits batches of entries from a core, and collects the
- * WAL's completion reports.  wal_kunit.c supplies the file.
+ * Each case acts as the thread that runs a Raft group: it submits batches of entries from the
+ * in-memory log of a struct raft, and collects the WAL's completion reports.  wal_kunit.c supplies
+ * the file.
  */
 #ifndef _RAFT_WAL_CASES_H
 #define _RAFT_WAL_CASES_H
@@ -21,7 +22,7 @@
 #include "expect.h"
 
 #define WAL_CASE_SIZE	(4 << 20)	/* size of the log file, in bytes */
-#define WAL_CASE_MAX	4096		/* maximum number of entries in a core */
+#define WAL_CASE_MAX	4096		/* maximum number of entries in a struct raft */
 #define WAL_CASE_LARGE	61440		/* a command size; about 67 of these fill the file */
 #define WAL_GROUP	0x77ULL
 #define WAL_NODE	2
@@ -32,12 +33,12 @@
  * @ctx: identifies the running test for CASE_EXPECT()
  * @file: a blank file of at least WAL_CASE_SIZE bytes
  * @wal: the open log, or NULL
- * @boot: the state that the last open recovered
- * @cores: the cores that hold the entries to submit
+ * @boot: the state that the last wal_case_open() recovered from the file
+ * @cores: Raft instances, whose in-memory logs hold the entries to submit
  * @n_cores: number of @cores in use
- * @tables: the extent table of each core
+ * @tables: for each Raft instance, the pointers to the memory blocks that hold its entries
  * @seq: sequence number of the last batch submitted
- * @loaded: number of entries that the last open loaded
+ * @loaded: number of entries that the last wal_case_open() read back
  * @first: index of the first loaded entry
  * @lock: protects the fields below
  * @done_seq: sequence number of the last batch reported as durable
@@ -46,7 +47,7 @@
  * @reports: number of completion reports
  * @errors: number of reports with an error
  * @error: the last error reported
- * @order_bad: a success was reported out of order, or after an error
+ * @order_bad: true if a success was reported out of order, or after an error
  * @wake: completed on each report
  */
 struct wal_env {
@@ -202,8 +203,9 @@ static void wal_core_free(struct raft_extent *c)
 }
 
 /*
- * Return a core with @n entries, which have term @t1 before index @change and @t2 from there on.
- * Each command has @len bytes, or a varying size if @len is 0.
+ * Return a Raft instance with @n entries in its in-memory log.  Entries before index @change have
+ * term @t1, and the others have term @t2.  Each command has @len bytes, or a varying size if @len
+ * is 0.
  */
 static struct raft *wal_case_core(struct wal_env *env, u64 n, u64 t1,
 				  u64 change, u64 t2, u32 len)
@@ -315,7 +317,10 @@ static void wal_env_exit(struct wal_env *env)
 
 /* --- the cases ---------------------------------------------------------- */
 
-/* A log can be opened only once at a time, and only with its own node id and group id. */
+/*
+ * A log that is already open cannot be opened again.  Opening also fails if the node id or group id
+ * differs from the one stored in the log.
+ */
 static void wal_open_twice(struct wal_env *env)
 {
 	struct raft_wal_params params = {
@@ -407,7 +412,10 @@ static void wal_largest(struct wal_env *env)
 	CASE_EXPECT(env, env->loaded == 3);
 }
 
-/* A WAL borrows a buffer of its own for large commands, and returns it when it is idle. */
+/*
+ * To write large commands, a WAL takes a large buffer from a global pool.  No two WALs hold the
+ * same buffer.  Once a WAL is idle, the buffer goes back to the pool.
+ */
 static void wal_large_buffer(struct wal_env *env)
 {
 	unsigned long end = jiffies + msecs_to_jiffies(WAL_WAIT_MS);
@@ -462,7 +470,7 @@ static void wal_truncate(struct wal_env *env)
 	CASE_EXPECT(env, env->boot.hs.term == 4);
 }
 
-/* A batch without entries stores its hard state, and its completion reports index 0. */
+/* A batch without entries still writes the hard state, and is reported as done with index 0. */
 static void wal_state_only(struct wal_env *env)
 {
 	CASE_EXPECT(env, wal_case_open(env, true) == 0);
@@ -545,7 +553,10 @@ static int wal_case_corrupt_and_crash(struct wal_env *env, u64 index)
 	return wal_case_open(env, false);
 }
 
-/* The WAL stores its durable index once a second, so recovery can tell damage from a torn write. */
+/*
+ * Once a second, the WAL writes the index of its last durable entry to disk.  Recovery then knows
+ * that a bad record up to that index is damage, and not a torn write.
+ */
 static void wal_durable_index(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 600, 1, 601, 1, 300);
@@ -586,7 +597,10 @@ static void wal_durable_index(struct wal_env *env)
 		    writes <= jiffies_to_msecs(jiffies - begin) / RAFT_WAL_NOTE_MS + 1);
 }
 
-/* Submitting never blocks on a stalled disk, and the queued batches then share their writes. */
+/*
+ * raft_wal_submit() never blocks on a stalled disk.  When the disk resumes, the queued batches are
+ * combined into a few writes.
+ */
 static void wal_stall(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 1000, 1, 1001, 1, 0);
@@ -628,7 +642,7 @@ static void wal_crash_torn(struct wal_env *env)
 	CASE_EXPECT(env, wal_case_open(env, false) == 0);
 	CASE_EXPECT(env, env->boot.torn);
 	CASE_EXPECT(env, env->loaded > 20 && env->loaded < 60);
-	/* The batch's hard state was written before its records, so it survived. */
+	/* The new term survived, because a batch writes its hard state before its records. */
 	CASE_EXPECT(env, env->boot.hs.term == 2);
 	/* After a torn hard state write, recovery finds either the old or the new term. */
 	raft_wal_fault(env->wal, "stall", 0);
@@ -668,7 +682,10 @@ static void wal_crash_busy(struct wal_env *env)
 	}
 }
 
-/* A log with a corrupt record or hard state opens with its valid prefix, and records the loss. */
+/*
+ * A log with a corrupt record or a corrupt hard state can still be opened.  It keeps the entries
+ * before the damage, and notes in the hard state that data was lost.
+ */
 static void wal_corrupt(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 30, 1, 31, 1, 0);

@@ -175,7 +175,10 @@ static void wal_read_concurrent(struct wal_env *env)
 }
 
 #ifdef RAFT_FAULTS
-/* A read stops before a corrupt or unreadable record, and a read of that record fails. */
+/*
+ * A read of several records stops before a corrupt or unreadable one.  A read that starts at the
+ * bad record fails.
+ */
 static void wal_read_damaged(struct wal_env *env)
 {
 	struct raft *a = wal_case_core(env, 400, 1, 401, 1, 700);
@@ -189,7 +192,7 @@ static void wal_read_damaged(struct wal_env *env)
 	CASE_EXPECT(env, wal_check_read(env, rd, 290, 100, 1 << 20) == 10);
 	CASE_EXPECT(env, wal_check_read(env, rd, 300, 100, 1 << 20) == -EILSEQ);
 	CASE_EXPECT(env, wal_check_read(env, rd, 280, 20, 1 << 20) == 20);
-	/* Record 301 is intact, but the reader must pass the corrupt record to find it. */
+	/* Record 301 is intact, but can be located only by walking over the corrupt record 300. */
 	CASE_EXPECT(env, wal_check_read(env, rd, 301, 1, 1 << 20) == -EILSEQ);
 	/* A temporary read error does not stop writes, and reads succeed again afterwards. */
 	CASE_EXPECT(env, raft_wal_fault(env->wal, "unread", 0) == 0);

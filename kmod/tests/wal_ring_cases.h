@@ -33,7 +33,7 @@ static void wal_full(struct wal_env *env)
 
 	CASE_EXPECT(env, wal_case_open(env, true) == 0);
 	last = wal_fill(env, core, 90);
-	/* The compaction must overtake the queued entries, which are waiting for its space. */
+	/* The compaction must overtake the queued entries, which need the space that it frees. */
 	wal_case_compact(env, last, 1);
 	CASE_EXPECT(env, wal_case_wait(env) && !env->errors);
 	CASE_EXPECT(env, env->done_index == 0 && !env->order_bad);
@@ -59,7 +59,7 @@ static void wal_full_closed(struct wal_env *env)
 	wal_reopen(env, 10, last + 5);
 }
 
-/* A full log can be compacted up to an entry that is still queued. */
+/* A full log can be compacted up to an entry that is still waiting to be written. */
 static void wal_full_compact_queued(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 90, 1, 91, 1, WAL_CASE_LARGE);
@@ -105,7 +105,10 @@ static void wal_committed(struct wal_env *env)
 	CASE_EXPECT(env, env->boot.last_index == last && env->boot.hs.commit < last);
 }
 
-/* A full log can be compacted up to a queued entry that replaces a truncated one. */
+/*
+ * A full log can be compacted up to an entry that is still waiting to be written, even if that
+ * entry replaces another one that a queued truncation discards.
+ */
 static void wal_full_truncate_queued(struct wal_env *env)
 {
 	struct raft *a = wal_case_core(env, 90, 1, 91, 1, WAL_CASE_LARGE);
@@ -151,7 +154,10 @@ static void wal_wraps(struct wal_env *env)
 	wal_reopen(env, i - 1, i);
 }
 
-/* Compaction and truncation work at any index, although the WAL remembers only some positions. */
+/*
+ * Compaction and truncation work at any index, although the WAL keeps the file offsets of only some
+ * records in memory.
+ */
 static void wal_compact_truncate(struct wal_env *env)
 {
 	struct raft *a = wal_case_core(env, 1500, 1, 1501, 1, 0);
@@ -183,7 +189,10 @@ static void wal_compact_truncate(struct wal_env *env)
 	wal_reopen(env, 800, 810);
 }
 
-/* Compacting up to an entry that the log lacks discards the whole log, as a snapshot requires. */
+/*
+ * If the log is compacted up to an entry that it does not contain, all its entries are discarded.
+ * This happens when a snapshot from the leader is installed.
+ */
 static void wal_reset(struct wal_env *env)
 {
 	struct raft *a = wal_case_core(env, 300, 1, 301, 1, 0);
@@ -211,7 +220,10 @@ static void wal_reset(struct wal_env *env)
 }
 
 #ifdef RAFT_FAULTS
-/* After a crash during compaction, the log starts at the old or the new base, and has no gap. */
+/*
+ * After a crash during compaction, the log starts at either its old or its new first index, and has
+ * no gap.
+ */
 static void wal_crash_compact(struct wal_env *env)
 {
 	struct raft *core = wal_case_core(env, 1400, 1, 1401, 1, 15000);

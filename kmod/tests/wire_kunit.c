@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wire_kunit.c - checks that the wire format is the same in the kernel as on the host.
+ * wire_kunit.c - checks that the wire format is the same in the kernel as in user space.
  *
  * The kernel has its own byte order helpers, checksums and ciphers.  The thorough tests of the
  * format are tests/unit/wire_test.c and frag_test.c.
@@ -191,7 +191,8 @@ static void raft_wire_test_frag_golden(struct kunit *test)
 }
 
 /*
- * The kernel's cipher produces the same authentication tag as user space, and decrypts its output.
+ * The kernel's cipher produces the same authentication tag as the one in user space, and can
+ * decrypt the datagram again.
  */
 static void raft_wire_test_seal(struct kunit *test)
 {
