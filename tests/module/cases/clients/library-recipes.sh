@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
-# library-recipes.sh - the commands of Documentation/use/recipes.rst, as printed.
+# library-recipes.sh - the commands of the manual's recipes for state machines, as printed.
 # machine: um
 
 # recipe SECTION REGEX: prints the lines of that section's code that match.
 recipe() {
-	sed -n "/^$1\$/,/^Special cases/ s/^    *//p" "$TOP/Documentation/use/recipes.rst" | grep -E "$2" ||
-		fail "the recipe '$1' has no line /$2/"
+	sed -n "/^$1\$/,/^Special cases/ s/^    *//p" "$TOP"/Documentation/{use/recipes,operate/limitations}.rst |
+		grep -E "$2" || fail "the recipe '$1' has no line /$2/"
 }
 
 # --- Web servers -------------------------------------------------------------

@@ -60,7 +60,7 @@ t_module_alone() {
 	section "Stop and unload"
 	[ ! -e /sys/module/raft ] || fail "the module is still loaded"
 	is "$(cd "$TMP/tree1" && echo demo.* position)" "demo.log demo.snap.0 demo.snap.1 position" "the files"
-	is "$(grep -c '::$' "$TOP/Documentation/use/module-alone.rst")" 7 "the examples on the page"
+	is "$(grep -c '::$' "$TOP/Documentation/use/module-alone.rst")" 8 "the transcripts, and the quotation of start.c"
 }
 t "module-alone.rst: three machines without raftctl" t_module_alone
 
@@ -76,4 +76,4 @@ t_start_names_field() {
 	refused 1 'Invalid argument' start_weakened 's/\.node_id = node/& + 1/'
 	klog_gets 'start refused: node_id: not in members'
 }
-t "api.rst: the kernel log names a forgotten size, and a node that is no member" t_start_names_field 1
+t "module-alone.rst: the kernel log names a forgotten size, and a node that is no member" t_start_names_field 1

@@ -46,14 +46,15 @@ t_quick_start() {
 }
 t "the manual: the quick start, and a fourth node" t_quick_start 4
 
-discard() { on_machine "$1" "$(example Documentation/operate/recovery.rst "Start from scratch" 1)"; }
+discard() { on_machine "$1" "$(example Documentation/operate/start-stop.rst "Start from scratch" 1)"; }
 
 # playbook: runs the manual's script that sets up three machines.
 playbook() {
 	grep -q node3 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' '3 node3' >>/etc/hosts
 	# shellcheck disable=SC2317 # the example calls it
 	ssh() { on_machine "${1#node}" "${*:2} <&5" 5<&0; }
-	example Documentation/operate/membership.rst "Add a node" 2 | sed 's/create demo/& --log-size 1M/' >"$TMP/guide"
+	example Documentation/operate/limitations.rst "Form a group from a shell script" 1 |
+		sed 's/create demo/& --log-size 1M/' >"$TMP/guide"
 	eval "$(<"$TMP/guide")"
 	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter" "the members"
 }
@@ -110,7 +111,7 @@ t_guide_recover_peers() {
 t "the manual: a group with a hand-written list is recovered as one group" t_guide_recover_peers
 
 t_guide_copy() {
-	step() { example Documentation/operate/backup.rst "Copy a whole node" "$1" | sed "s,/backup,$TMP,g"; }
+	step() { example Documentation/operate/limitations.rst "Copy a whole node" "$1" | sed "s,/backup,$TMP,g"; }
 	on_machine 1 "raftctl create demo --log-size 1M"
 	echo state | ctl 1 snapshot demo --file - --index "$(ctl 1 propose early)" --keep 0
 	ctl 1 propose late
@@ -158,7 +159,7 @@ t_guide_saved_snapshot() {
 	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
 	[ "$total" -gt 0 ] || fail "the copy is '$total'"
 	on_machine 2 "raftctl create demo --log-size 1M" >"$TMP/token"
-	guide 2 backup "Restore a saved snapshot" 1
+	guide 2 limitations "Restore a saved snapshot" 1
 	for i in 3 4; do on_machine $i "raftctl join demo 10.77.0.2 <$TMP/token"; done
 	for i in 2 3 4; do
 		counter_at $i

@@ -62,7 +62,7 @@ t "the manual: a witness and a full node swap roles, but the only copy cannot le
 t_procedure_undo_leave() {
 	local i
 	group_of 2 3
-	for i in 1 2 3; do typed $i "$(example Documentation/operate/recovery.rst 'Start from scratch' 1)"; done
+	for i in 1 2 3; do typed $i "$(example Documentation/operate/start-stop.rst 'Start from scratch' 1)"; done
 	for i in 1 2 3; do
 		typed $i 'for dir in /etc/raft /var/lib/raft; do mv $dir/demo.left-*/* $dir; done; raftctl up demo'
 	done
@@ -74,7 +74,7 @@ t "the manual: a discarded group returns when its files are moved back" t_proced
 t_procedure_lost_nothing() {
 	group_of 2
 	typed 1 'raftctl down demo --no-transfer; rm /var/lib/raft/demo.{log,snap.?}; sleep 10'
-	typed 1 "$(inline operate/recovery 'raftctl up --lost-nothing')"
+	typed 1 "$(inline reference/states 'raftctl up --lost-nothing')"
 	has_commands 1 kept
 }
 t "the manual: a group of two takes back a node that has lost its log" t_procedure_lost_nothing 2
@@ -82,9 +82,9 @@ t "the manual: a group of two takes back a node that has lost its log" t_procedu
 t_procedure_rehearsal() {
 	group_of 2
 	typed 1 'raftctl backup demo FILE; raftctl propose -g demo later'
-	typed 1 "$(inline use/run 'raftctl restore trial')"
+	typed 1 "$(inline operate/backup 'raftctl restore trial')"
 	is "$(raft_log trial 1)" kept "the commands of the rehearsal"
-	typed 1 "$(inline use/run 'raftctl leave trial'); raftctl health --cluster"
+	typed 1 "$(inline operate/backup 'raftctl leave trial'); raftctl health --cluster"
 	has_commands 1 'kept later'
 }
 t "the manual: a rehearsed restore leaves the real group on the same machine alone" t_procedure_rehearsal 2

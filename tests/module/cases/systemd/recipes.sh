@@ -59,7 +59,7 @@ t_recipe_lost_log() {
 	systemd_boot 1
 	unit_gets 1 failed raft@demo
 	refused 1 'dependency job' systemd_on 1 'timeout 60 systemctl start app'
-	follow 1 operate/recovery 'raftctl up demo'
+	follow 1 reference/states 'raftctl up demo'
 	unit_is 1 active raft@demo
 	at 1 'systemctl start app; raftctl read demo; raftctl tail --no-follow | grep -x kept'
 	systemd_shutdown 1
