@@ -38,9 +38,9 @@ def test_the_recipes_quote_the_examples():
     assert unquoted[0].startswith("def save(")
 
 
-def test_the_recipe_lists_the_errors_of_a_closed_session():
-    page = (HERE / "recipes.rst").read_text()
-    listed = re.search(r"``Unknown`` with ([^:]*): the session was closed", page)[1]
+def test_the_man_page_lists_the_errors_of_a_closed_session():
+    page = (HERE / "raftko.3").read_text()
+    listed = re.search(r"Unknown\nwith\n([^:]*):\nthe session was closed", page)[1]
     assert {getattr(errno, name) for name in re.findall(r"E[A-Z]+", listed)} == set(CLOSED)
 
 

@@ -13,7 +13,8 @@ python=${PYTHON:-/usr/bin/python3}
 
 run make -s -C "$top" tools-install "DESTDIR=$stage" LIBDIR=/usr/lib PYTHONDIR=/python
 is "$rc" 0 "make tools-install"
-cp "$top"/tests/library/*.py "$top"/Documentation/use/{state-machine,recipes}.rst "$stage"/usr/share/doc/*raftko*/examples/* "$tmp"
+cp "$top"/tests/library/*.py "$top"/Documentation/use/{state-machine,recipes}.rst \
+	"$stage"/usr/share/man/man3/raftko.3 "$stage"/usr/share/doc/*raftko*/examples/* "$tmp"
 cd "$tmp" || exit 2
 chmod -R a+rX .
 export PKG_CONFIG_SYSROOT_DIR=$stage PKG_CONFIG_LIBDIR=$lib/pkgconfig LD_LIBRARY_PATH=$lib PYTHONPATH=$stage/python
