@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""api_page.py - prints a C program made of the code blocks of api.rst that quote no example.
+"""api_page.py - prints a C program made of the device guides' code blocks that quote no example.
 
 A block quotes an example if its lines are in one file of examples/, in that order. A line "..."
 skips any amount of code. documents.py compiles the program, and t_api_page runs it."""
@@ -23,16 +23,18 @@ def quotes(block, source):
 
 
 def main():
-    page = (TOP / "Documentation/use/api.rst").read_text(encoding="utf-8")
     sources = [stripped(path.read_text(encoding="utf-8")) for path in TOP.glob("examples/*.c")]
     for header in HEADERS.split():
         print(f"#include <{header}.h>")
     print("int main(void)\n{")
     # A block may use the variables of the blocks before it.
-    for found in re.finditer(r"(?:::|code-block:: c)\n\n((?: +.*\n|\n)+)", page):
-        if not any(quotes(found[1], source) for source in sources):
-            line = page.count("\n", 0, found.start(1)) + 1
-            print(f'#line {line} "api.rst"\n{found[1]}')
+    for name in "api.rst", "module-alone.rst":
+        page = (TOP / "Documentation/use" / name).read_text(encoding="utf-8")
+        # A block that begins with a shell prompt is not C.
+        for found in re.finditer(r"(?:::|code-block:: c)\n\n(?! {4}\w+# )((?: +.*\n|\n)+)", page):
+            if not any(quotes(found[1], source) for source in sources):
+                line = page.count("\n", 0, found.start(1)) + 1
+                print(f'#line {line} "{name}"\n{found[1]}')
     print("}")
 
 

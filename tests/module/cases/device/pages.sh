@@ -14,7 +14,7 @@ t_api_page() {
 	kill $counter
 	is "$(host_log demo)" "set x = 1 5" "the log"
 	is "$(<"$TMP/printed")" "the total is 5
-execute the commands up to $(</sys/class/raft/demo/applied), then answer the query" "the output"
+the state includes index $(</sys/class/raft/demo/applied)" "the output"
 }
 t "api.rst: the blocks that quote no example run as printed" t_api_page 1
 

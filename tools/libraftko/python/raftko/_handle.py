@@ -102,7 +102,7 @@ class Handle:
         resume         the position() of a state on disk, also as bytes, or None if it is empty;
                        or a function that returns this once lock_file is locked
         save_in_child  call save() in a forked process, so that it does not block the loop.  For a
-                       state on disk, commands wait until the child has ended
+                       state on disk, commands wait until the child has ended.  See raftko(3)
         snapshot_dir   for the temporary file of a snapshot; default $TMPDIR, or else the first
                        writable one of /var/tmp, /tmp and /dev/shm
         pending_max    bytes of all unfinished requests; default 64 MiB

@@ -276,7 +276,8 @@ class Session(BaseSession[Node]):
     def retry(self, *, timeout: float = 30) -> Coroutine[Any, Any, bytes]:
         """Proposes the caller's last command again.  It is still applied only once.
 
-        Raises RuntimeError if the session has moved on to another command, or is closed."""
+        Raises RuntimeError if the session has moved on to another command, or is closed.
+        raftko(3) says which errors are final."""
         return self._complete(self._to_retry(), timeout=timeout)
 
     def _reset_callers(self) -> None:
