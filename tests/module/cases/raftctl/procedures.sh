@@ -79,6 +79,33 @@ t_procedure_lost_nothing() {
 }
 t "the manual: a group of two takes back a node that has lost its log" t_procedure_lost_nothing 2
 
+t_procedure_pair_recovers() {
+	local history
+	group_of 2
+	history=$(raft_get demo 2 history)
+	typed 1 'raftctl down demo --no-transfer; rm /var/lib/raft/demo.{log,snap.?}; sleep 10; raftctl up demo'
+	! ctl 2 wait-leader demo --timeout 30s || fail "the node with a new log has voted"
+	on_machine 2 'raftctl down demo; raftctl recover demo --create --yes-i-lost-the-majority' >"$TMP/token"
+	typed 1 'raftctl leave demo --force; raftctl join demo 10.77.0.2'
+	has_commands 1 kept
+	isnt "$(raft_get demo 1 history)" "$history" "the history"
+}
+t "the manual: a group of two cannot readmit a node, but can be recovered from the other" t_procedure_pair_recovers 2
+
+t_procedure_other_id() {
+	local conf=/etc/raft/demo.conf
+	RAFT_LOG=/var/lib/raft/%g.log raft_conf demo 3 -s 1M
+	on_machine 1 "cp $RAFT_DIR/demo.conf $conf; raftctl up demo"
+	on_machine 2 "cp $RAFT_DIR/demo.conf $conf; raftctl up demo"
+	on_machine 3 "sed '/^\[Group\]/a Id = 7' $RAFT_DIR/demo.conf >$conf; raftctl up demo"
+	ctl 1 propose -g demo kept
+	refused 1 'but 0x0+7 runs' on_machine 3 "cp $RAFT_DIR/demo.conf $conf; raftctl sync demo"
+	refused 1 'belongs to another group or node' on_machine 3 'raftctl down demo; raftctl up demo'
+	on_machine 3 "mv /var/lib/raft/demo.{log,snap.?} $TMP; raftctl up demo"
+	has_commands 3 kept
+}
+t "the manual: a corrected Id needs a restart, and a new log" t_procedure_other_id
+
 t_procedure_rehearsal() {
 	group_of 2
 	typed 1 'raftctl backup demo FILE; raftctl propose -g demo later'
