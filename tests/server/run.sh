@@ -60,7 +60,7 @@ part_upgrade() {
 	is "$(modules_in_initramfs)" 1 "dracut packs the module of 0.5"
 	must "the README's lines install the packages" inside "cd /root/new; $(sed -n '/^    flavor=/,/^$/p' README.md)"
 	is "$(output kernels | grep -v cloud)" "" "they install no kernel of another flavor"
-	must "the runbook renews the initramfs" inside "$(grep -oP '``\Kdracut[^`]*' Documentation/runbooks/upgrade.rst)"
+	must "the upgrade note renews the initramfs" inside "$(grep -oP '``\Kdracut[^`]*' Documentation/releases.rst)"
 	is "$(modules_in_initramfs)" 0 "dracut leaves the module out"
 	boots upgraded new one two three
 }

@@ -106,6 +106,21 @@ t_procedure_other_id() {
 }
 t "the manual: a corrected Id needs a restart, and a new log" t_procedure_other_id
 
+t_procedure_join_off() {
+	local i join='raftctl join demo node1 --replace 3'
+	group_of 2 3
+	for i in 1 2 3; do typed $i "sed -i '/^\[Group\]/a Join = off' /etc/raft/demo.conf; raftctl sync demo"; done
+	typed 3 'raftctl down demo; raftctl leave demo --force; sleep 10'
+	refused 1 'Join = off' typed 3 "$join"
+	for i in 1 2; do typed $i "$(inline runbooks/reading 'raftctl set demo Join')"; done
+	typed 3 "$join"
+	has_commands 3 kept
+	roles_are 3 '1 voter 2 voter 4 voter'
+	for i in 1 2; do typed $i "$(inline runbooks/reading 'raftctl sync')"; done
+	refused 1 'Join = off' typed 4 'raftctl join demo node1'
+}
+t "the manual: a restored machine rejoins a group with Join = off, which then closes again" t_procedure_join_off 4
+
 t_procedure_rehearsal() {
 	group_of 2
 	typed 1 'raftctl backup demo FILE; raftctl propose -g demo later'
