@@ -35,6 +35,13 @@ t_readme() {
 }
 t "README: a cluster on three machines" t_readme
 
+t_readme_idea() {
+	cluster demo 3
+	transcript README.md "$(head -n 1 "$TOP/README.md")" 1
+	is "$(<"$TMP/printed")" "set x = 1" "the output"
+}
+t "README: a shell writes on one machine, and another machine reads" t_readme_idea
+
 t_quick_start() {
 	local page=Documentation/quick-start.rst members=Documentation/operate/membership.rst
 	transcript $page "Start the cluster" 1
