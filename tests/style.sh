@@ -84,6 +84,7 @@ tap_check "tests/README has a line for each folder" \
 tap_check "the pictures match their sources" Documentation/pictures/draw.sh --check
 tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation tests/runbooks/cases.sh
 tap_include '' tap_at_least 12 tests/documents.py
+tap_include '' tests/cited_pages.sh
 tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&
 	tools/bench/latency_report.py Documentation/performance/{latency,count}.json \
 		--pages Documentation/performance.rst README.md --plot Documentation/performance/latency.svg >/dev/null

@@ -119,7 +119,7 @@ readers() {
 		*) pattern="tests/$area(?!/versions\.sh)" ;;
 		esac
 		grep -rlP "^\s*(?![#\s]).*($pattern)" tests tools --include='*.'{sh,py} --exclude-dir={cases,harness,runner} \
-			--exclude={steps.sh,style.sh,documents.py,targets.sh,mutants.py} |
+			--exclude={steps.sh,style.sh,documents.py,cited_pages.sh,targets.sh,mutants.py} |
 			grep -vxP "${AREAS[$area]}" | sed "s/^/$area /"
 	done | sort
 }
