@@ -93,6 +93,9 @@ t "the group never sends from a floating address" t_address_source 4
 t_gate_lapses() {
 	local delay
 	RAFT_ET=1s holders 3
+	# The manual allows a round trip of a tenth of the election timeout.
+	tc -n "n$at" qdisc replace dev eth0 root netem delay 100ms
+	sleep 10
 	shows_now "$at" gate_lapses 0
 	scrape "$at"
 	for delay in 400 800 950; do
