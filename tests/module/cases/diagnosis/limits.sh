@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # limits.sh - tests the known cases in which one degraded node hinders the whole group (exceptions
-# to rule 8 of how-it-is-tested.rst), and their workarounds from troubleshooting.rst.
+# to rule 8 of how-it-is-tested.rst), and their workarounds from the manual.
 # machine: um
 
 # shellcheck source=tests/module/machines.sh
