@@ -38,6 +38,14 @@ def test_the_recipes_quote_the_examples():
     assert unquoted[0].startswith("def save(")
 
 
+def test_the_background_save_of_the_recipes_agrees_with_a_twin():
+    tutorial, recipes = ((HERE / name).read_text() for name in ("state-machine.rst", "recipes.rst"))
+    server, *_ = blocks(tutorial[tutorial.index("\nA server in Python\n"):])
+    test, *_ = blocks(tutorial[tutorial.index("\nTest it without the module\n"):])
+    save, *_ = blocks(recipes[recipes.index("\nA large state\n"):])
+    exec(server + save + "Tickets.save = save\n" + test, {"__name__": "recipe"})
+
+
 def test_the_man_page_lists_the_errors_of_a_closed_session():
     page = (HERE / "raftko.3").read_text()
     listed = re.search(r"Unknown\nwith\n([^:]*):\nthe session was closed", page)[1]
