@@ -68,6 +68,7 @@ docs tests/mutants/paper.sh mutants
 docs tests/ports/run.sh ports
 docs tests/released/distinct.py old-tests
 docs tests/runbooks/operator.sh runbooks
+docs tests/runbooks/playbooks.sh runbooks
 docs tests/server/run.sh server
 docs tests/tools/commands.sh tools
 docs tests/tools/deb-bare.sh deb
