@@ -172,7 +172,9 @@ systemctl stop raft-metrics.timer 'raft-backup@*.timer' 'raft-lead@*.service' ra
 %{_libdir}/pkgconfig/raftko.pc
 %{_docdir}/libraftko-dev
 %{_mandir}/man3/raftko.3*
+%exclude %{_mandir}/man3/raftko.3python*
 
 %files -n python3-raftko
 %{python3_sitelib}/raftko
 %{_docdir}/python3-raftko
+%{_mandir}/man3/raftko.3python*

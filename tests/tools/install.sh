@@ -22,6 +22,13 @@ is "$(cd "$stage/usr/share/doc" && find . -path '*/examples/*' -perm -111 -print
 is "$(cd "$stage/usr/share/doc" && find . -path '*/examples/*' -printf '%f\n' | sort -u | xargs)" \
 	"$(cd "$top/examples" && printf '%s\n' README *.c *.py | sort | xargs)" "all examples are installed, with their README"
 
+for part in library_dev python_package; do
+	run make -s -C "$top" tools-install PARTS=$part "DESTDIR=$tmp/$part"
+	tap_check "$part alone has raftko(3)" cmp "$top/tools/libraftko/raftko.3" "$tmp/$part"/usr/share/man/man3/raftko.3*
+	is "$(cd "$tmp/$part"/usr/share/doc/* && grep -oP '<\K[^>]*(after-restore|limitations)\.rst' recipes.rst |
+		sort -u | xargs -r ls | xargs)" "after-restore.rst limitations.rst" "... and its recipes' links on restores and repairs work"
+done
+
 # uninstall FILE...: runs make uninstall on a machine that has the module of make install, and FILEs.
 uninstall() {
 	local file

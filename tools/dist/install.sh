@@ -65,8 +65,12 @@ library() {
 
 # manual PACKAGE EXAMPLE...: install or uninstall the state machine guide and the examples.
 manual() {
-	local file mode
-	for file in Documentation/use/{state-machine,recipes}.rst; do put 644 "$file" "$PREFIX/share/doc/$1/"; done
+	local file mode pages=(use/{state-machine,recipes}.rst reference/after-restore.rst operate/limitations.rst)
+	for file in "${pages[@]}"; do put 644 "Documentation/$file" "$PREFIX/share/doc/$1/"; done
+	if [ "$action" = install ]; then
+		# The pages share one folder here, so their links to each other need no path.
+		for file in "${pages[@]}"; do sed -i "s|<\.\./$file|<${file#*/}|g" "$DESTDIR$PREFIX/share/doc/$1"/*.rst; done
+	fi
 	for file in examples/README "${@:2}"; do
 		if [ "$(head -c 2 "$file")" = '#!' ]; then mode=755; else mode=644; fi
 		put $mode "$file" "$PREFIX/share/doc/$1/examples/"
@@ -96,6 +100,8 @@ python_dir() {
 python_package() {
 	local file target=${PYTHONDIR:-$(python_dir)}/raftko
 	for file in tools/libraftko/python/raftko/{*.py,py.typed}; do put 644 "$file" "$target/"; done
+	# libraftko-dev owns raftko.3, and may be absent. "man 3 raftko" finds this name too.
+	put 644 tools/libraftko/raftko.3 "$MANDIR/man3/raftko.3python"
 	manual python3-raftko examples/*.py
 	[ "$action" = uninstall ] || return 0
 	# Python would import an empty folder as a package.
