@@ -64,7 +64,7 @@ struct raft_terms {
 /* The log. See the top of log.c for the meaning of @base, @evicted and @last. */
 struct raft_log {
 	struct raft_extent **table;	/* Ring of the extents in use; passed to raft_init(). */
-	u32 table_size;		/* Number of elements in @table. */
+	u32 table_size;		/* Number of elements in @table; a power of two. */
 	u64 first_extent;	/* Number of the first extent in use; index 1 is in extent 0. */
 	u32 n_extents;		/* Number of extents in use. */
 	struct raft_extent_pool *spare;	/* The free pool in use: @own, or a shared pool. */
@@ -89,9 +89,7 @@ static inline u64 raft_extent_of(u64 index)
 
 static inline struct raft_extent **raft_extent_slot(const struct raft_log *log, u64 extent)
 {
-	u32 size = log->table_size;
-
-	return &log->table[extent - div_u64(extent, size) * size];
+	return &log->table[extent & (log->table_size - 1)];
 }
 
 static inline struct raft_entry *raft_extent_entry(struct raft_extent *c, u64 index)

@@ -10,9 +10,11 @@
  */
 #include <linux/fs.h>
 #include <linux/ktime.h>
+#include <linux/log2.h>
 #include <linux/mm.h>
 #include <linux/random.h>
 #include <linux/sched/mm.h>
+#include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/timekeeping.h>
 
@@ -106,7 +108,7 @@ static int boot_give_extents(struct raft_group_priv *p)
 /*
  * Size the extent table for the most entries that the log file can hold, so that the core never
  * refuses entries while the disk has room.  The worst case is a witness, whose entries have no
- * commands.  The cap for kvcalloc() is harmless: that many extents would fill 4 TiB of memory.
+ * commands.  The cap for kvcalloc() is harmless: that many extents would fill 2 TiB of memory.
  */
 static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
 {
@@ -114,7 +116,7 @@ static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
 	u64 n = div_u64(bytes, raft_disk_record_bytes(0)) / RAFT_EXTENT_ENTRIES;
 
 	/* The first and the last extent may be partly used. */
-	*size = min_t(u64, n + 2, INT_MAX / sizeof(*p->table));
+	*size = roundup_pow_of_two(min_t(u64, n + 2, SZ_1G / sizeof(*p->table)));
 	p->table = kvcalloc(*size, sizeof(*p->table), GFP_KERNEL_ACCOUNT);
 	return p->table ? 0 : -ENOMEM;
 }

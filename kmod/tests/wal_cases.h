@@ -58,7 +58,7 @@ struct wal_env {
 	struct raft_wal_boot boot;
 	struct raft *cores[8];
 	u32 n_cores;
-	struct raft_extent *tables[8][WAL_CASE_MAX / RAFT_EXTENT_ENTRIES + 1];
+	struct raft_extent *tables[8][2 * WAL_CASE_MAX / RAFT_EXTENT_ENTRIES];
 	u64 seq;
 	u64 loaded;
 	u64 first;

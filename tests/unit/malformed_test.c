@@ -398,6 +398,14 @@ static bool boots_as_removed(u32 id)
 	return st.removed;
 }
 
+static bool table_accepted(u32 size)
+{
+	struct case_node *n = case_cluster_new(core_env("table"))->nodes;
+
+	cfg = case_config(1);
+	return !raft_init(n->r, &cfg, 1, 1, n->table, size);
+}
+
 int main(void)
 {
 	test_config();
@@ -411,5 +419,7 @@ int main(void)
 	test_damaged_log();
 	ok(!boots_as_removed(2) && boots_as_removed(3) && !boots_as_removed(4),
 	   "at boot, only a former member counts as removed");
+	ok(table_accepted(4) && !table_accepted(3) && !table_accepted(0),
+	   "the size of the extent table must be a power of two");
 	return tap_done();
 }
