@@ -21,6 +21,8 @@ BENCH_ETCD=$RAFT_TOOLS module=today threads=()
 # With the lowest priority, the client never competes with the kernel's workers.
 client() { ns "$leader" ./chrt --idle 0 "./$1" "${@:2}" -g g --json; }
 propose() { client raft-bench propose "$@"; }
+# On one CPU, a queue forms only if the module's threads cannot preempt the clients.
+propose_deep() { ns "$leader" ./chrt --fifo 99 ./raft-bench propose -t 1024 -b 64 "$@" -g g --json; }
 
 # Sets $threads to the leader's owner thread and log thread. Nodes start in the order of their ids.
 watch_leader() { threads=("$(pgrep '^raft/' | sed -n "${leader}p")" "$(pgrep '^raft_wal/' | sed -n "${leader}p")"); }
@@ -114,6 +116,7 @@ part_module() {
 		measure "no offload$key" propose -t 64 -b 64 -n 8192
 		offload on
 		SIZE=16 measure "16 B$key" propose -t 64 -b 64 -n 8192
+		SIZE=16 measure "deep$key" propose_deep -n 16384
 		stop ko
 		# A state machine would have to run on every node for the logs to be compacted.
 		KO_RETAIN=0 group_up /run/memory 100 1000 SnapshotAt=100 ${key:+"Keys=$PWD/key"}

@@ -37,6 +37,7 @@ IN_MEMORY = {
 # The loads for the ceiling of the throughput, each with its title and the size of a command.
 SIZES = {
     "16 B": ("16 B, batch of 64", 16),
+    "deep": ("16 B, 1,024 in flight", 16),
     BATCH: ("256 B, batch of 64", 256),
     "4 KiB": ("4 KiB, batch of 64", 4096),
     "large": ("1 MiB, one client", 1 << 20),
