@@ -135,6 +135,36 @@ EDIT='1s/"failed":0/"failed":1/' rejects "draw: a failed load" 'has failed: n x 
 plans_equal() { cmp <(tools/bench/latency_draw.py "$tmp" --plan "$1") <(tools/bench/latency_draw.py "$tmp" --plan "$2"); }
 accepts "draw: a seed repeats its loads" plans_equal 1 1
 rejects "draw: another seed" differ plans_equal 1 2
+published_loads() {
+	tools/bench/latency_draw.py "$tmp" --plan 20270103 |
+		awk '$2 == "api" { for (i = 3; i <= NF; i++) print $1, substr($i, 7) }' |
+		diff - <(grep -o 'draw-[^"]*' Documentation/performance/draw.json)
+}
+accepts "draw: the published seed gives the published loads" published_loads
+
+# compared FIELD RELEASED TODAY: reports a comparison of one load. RELEASED and TODAY hold the
+# values of that field in each module's runs.
+compared() {
+	local run='{"network":"n","module":"MODULE","load":"x","done":1,"failed":0,"unknown":0,'
+	run+='"mean_ns":1,"p99_ns":1,"log_bytes":1,"'$1'":%s}\n'
+	printf 'n %s x\n' released today >"$tmp/plan"
+	# shellcheck disable=SC2059,SC2086
+	{ printf "${run/MODULE/released}" $2; printf "${run/MODULE/today}" $3; } | sed "${EDIT:-}" >"$tmp/runs.jsonl"
+	tools/bench/latency_compare.py "$tmp"
+}
+steady='100 100 100 100 100' noisy='90 100 100 100 120'
+for field in mean_ns p99_ns log_bytes; do
+	rejects "compare: $field is 11 % worse" "^n x +${field%_*}, " compared $field "$steady" "${steady//100/111}"
+done
+accepts "compare: 9 % worse" compared mean_ns "$steady" "${steady//100/109}"
+accepts "compare: much better" compared mean_ns "$steady" "${steady//100/50}"
+accepts "compare: worse within the noise" compared p99_ns "$noisy" "${steady//100/129}"
+rejects "compare: worse beyond the noise" '^1 of 1 loads' compared p99_ns "$noisy" "${steady//100/131}"
+rejects "compare: today's noise is no excuse" '^1 of 1 loads' compared p99_ns "$steady" '100 100 150 150 300'
+EDIT=10d rejects "compare: a run is missing" 'has failed: n x today' compared mean_ns "$steady" "$steady"
+EDIT='1s/"failed":0/"failed":1/' rejects "compare: a proposal fails" 'has failed: n x released' \
+	compared mean_ns "$steady" "$steady"
+rejects "compare: an unknown cluster" 'is called 10' tools/bench/latency_compare.py --plan 1 "$tmp" 10
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: writes a 5 s trace with a heartbeat of node 1 every 20 ms from BEGIN to END.

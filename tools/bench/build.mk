@@ -23,7 +23,7 @@ profile:
 count:
 	@tools/bench/count.sh $(PARTS)
 latency:
-	@PEERS="$(PEERS)" DRAW="$(DRAW)" tools/bench/latency.sh $(ROWS)
+	@PEERS="$(PEERS)" DRAW="$(DRAW)" AGAINST="$(AGAINST)" tools/bench/latency.sh $(ROWS)
 bench: $(B)/raft-bench
 bench hold:
 	@tools/bench/$@.sh

@@ -12,13 +12,15 @@
 # loads, as in: latency.sh cloud ko 'writers-*' random. --help lists the loads.
 # PEERS=1 adds Debian 13's libraft and etcd. RAFT_KO=FILE measures another build of the module.
 # DRAW=SEED runs all four systems on ten random clusters instead. GUESTS=N boots N guests at a time.
+# DRAW=SEED AGAINST=RELEASE compares the module with that release's on random loads, and fails if
+# one has become worse. A word then selects a cluster: 0 to 9, or slow-followers.
 # After an interruption or a failure, the same command repeats only the unfinished guests.
 # A busy loop in etcd can stop simulated time. The guest then fails at its time limit: run it again.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
 cd "$LAB/../.."
-out=build/latency mode=() select=() versions=()
+out=build/latency mode=() select=() versions=() machine=()
 packages=(build um) programs=(build/{raftctl,raft-bench,bench-snapshot,libraftko.so.0})
 
 case ${1:-} in
@@ -32,11 +34,16 @@ case ${1:-} in
 esac
 [ "${PEERS:-0}" = 0 ] || select+=(--peers)
 mkdir -p $out
-if [ -z "${DRAW:-}" ]; then
+if [ -n "${AGAINST:-}" ]; then
+	[[ -n ${DRAW:-} && -z ${mode[*]}${select[*]} ]] || die "a comparison needs DRAW=SEED, and has no goals, record or peers"
+	plan=$(tools/bench/latency_compare.py --plan "$DRAW" $out "$@")
+	machine=(-m 2560)
+elif [ -z "${DRAW:-}" ]; then
 	plan=$(tools/bench/latency_plan.py "${select[@]}" -- "$@")
 else
 	[[ $# = 0 && ${mode[0]:-} != --tap ]] || die "a draw has no goals, and always runs whole"
 	plan=$(tools/bench/latency_draw.py $out --plan "$DRAW")
+	machine=(-m 4096 -t 240)
 fi
 
 [[ $plan != *@(api|etcd)* ]] || programs+=(build/{bench-etcd,raft-etcd})
@@ -53,16 +60,18 @@ fi
 versions+=("raft.ko=$(tools/dist/version.sh --number)")
 
 use_ccache
+[ -z "${AGAINST:-}" ] || RAFT_RELEASED_KO=$(tests/released/cached.sh "$AGAINST" module um)/raft.ko
 make -s "${programs[@]}" >&2
 RAFT_KO=${RAFT_KO:-$(tools/lab/module.sh um)}
-export RAFT_KO RAFT_TOOLS=$PWD/build BENCH_ETCD
+export RAFT_KO RAFT_RELEASED_KO RAFT_TOOLS=$PWD/build BENCH_ETCD
 kernel=$(tools/lab/kernel.sh um)
 eval "$kernel"
 cp -u tools/bench/model/* $out
 make -s -C "$KDIR" ARCH="$ARCH" M="$PWD/$out" W=1 modules >&2
 
 # A result can be resumed only with the same programs and the same bench.
-inputs=$(cat "$RAFT_KO" "${programs[@]}" tools/bench/{*.sh,latency_draw.py,model/*} | sha1sum)
+inputs=$(cat "$RAFT_KO" ${AGAINST:+"$RAFT_RELEASED_KO"} "${programs[@]}" \
+	tools/bench/{*.sh,latency_{draw,compare}.py,model/*} | sha1sum)
 result_of() { echo "result.$(sha1sum <<<"$inputs $*" | cut -c1-16)"; }
 
 run_guest() {
@@ -70,7 +79,7 @@ run_guest() {
 	file=$(result_of "$@")
 	[ ! -e "$out/$file.done" ] || return 0
 	: >"$out/$file"
-	RESULTS=$file tools/lab/boot.sh ${DRAW:+-m 4096 -t 240} -o $out tools/bench/latency_guest.sh "$@" >&2 </dev/null || return 0
+	RESULTS=$file tools/lab/boot.sh "${machine[@]}" -o $out tools/bench/latency_guest.sh "$@" >&2 </dev/null || return 0
 	grep -qE '"done":0|"(failed|unknown)":[1-9]' "$out/$file" || touch "$out/$file.done"
 }
 
@@ -90,7 +99,9 @@ report() { tools/bench/latency_report.py Documentation/performance/{latency,coun
 # After a warning of the kernel, the figures may be complete, but must not be recorded.
 [[ $failed == 0 || ${mode[0]:-} != --record ]] || mode=()
 [ $failed != 0 ] || rm "${results[@]}" "${results[@]/%/.done}"
-if [ -z "${DRAW:-}" ]; then
+if [ -n "${AGAINST:-}" ]; then
+	[ $failed != 0 ] || tools/bench/latency_compare.py $out
+elif [ -z "${DRAW:-}" ]; then
 	report --run $out --versions "${versions[@]}"
 elif [ $failed = 0 ]; then
 	tools/bench/latency_draw.py $out "${mode[@]:0:1}"

@@ -23,6 +23,7 @@ ZONES = [(200, 200), (500, 500), (1000, 1000), (300, 1000), (300, 2000), (1000, 
 # A durable write in microseconds, IOPS, and MB/s.
 DISKS = [(100, 0, 2000), (400, 0, 500), (1000, 3000, 125), (700, 16000, 1000), (3000, 5000, 200)]
 KINDS = ["one", "closed", "random", "large", "burst"]
+ROLES = ["leader", "follower"]
 PAIRS = {"raft.ko, libraft": ("ko", "libraft"), "raft-etcd, etcd": ("api", "etcd"),
          "raft.ko, libraft on zeroed files": ("ko", "zeroed")}
 TIE = 1.1
@@ -45,30 +46,35 @@ def draw_cluster(r: random.Random) -> dict[str, object]:
             "sector": r.choice([512, 4096]), "seed": r.randrange(1 << 16)}
 
 
+def write_cluster(directory: Path, network: str, settings: dict[str, object]) -> None:
+    (directory / f"{network}.sh").write_text("".join(
+        f"{name}={shlex.quote(str(value))}\n" for name, value in settings.items()))
+
+
+def log_uniform(r: random.Random, low: int, high: int) -> int:
+    return int(math.exp(r.uniform(math.log(low), math.log(high))))
+
+
 def draw_load(r: random.Random, kind: str) -> str:
     """The name has the parameters: see drawn() in latency_uneven.sh."""
-    def log_uniform(low: int, high: int) -> int:
-        return int(math.exp(r.uniform(math.log(low), math.log(high))))
-
-    size = log_uniform(32 << 10, 1000 << 10) if kind == "large" else log_uniform(100, 16384)
-    clients = 1 if kind in ("one", "large") else log_uniform(5, 64)
+    size = log_uniform(r, 32 << 10, 1000 << 10) if kind == "large" else log_uniform(r, 100, 16384)
+    clients = 1 if kind in ("one", "large") else log_uniform(r, 5, 64)
     if kind == "random":
-        load = f"poisson-{log_uniform(100, 2000)}"
+        load = f"poisson-{log_uniform(r, 100, 2000)}"
     elif kind in ("large", "burst"):
         load = f"bursts-{r.choice([300, 1000, 3000, 7000])}-{clients}"
     else:
         load = f"thinkers-{clients}"
     # libraft needs a multiple of 8 bytes.
-    return f"drawn-{r.choice(['leader', 'follower'])}-{load}-{size // 8 * 8}"
+    return f"{r.choice(ROLES)}-{load}-{size // 8 * 8}"
 
 
 def plan(seed: int, directory: Path) -> None:
     r = random.Random(seed)
     for n in range(CLUSTERS):
         network = f"draw-{seed}-{n}"
-        (directory / f"{network}.sh").write_text("".join(
-            f"{name}={shlex.quote(str(value))}\n" for name, value in draw_cluster(r).items()))
-        loads = [draw_load(r, kind) for kind in r.sample(KINDS, 3)]
+        write_cluster(directory, network, draw_cluster(r))
+        loads = [f"drawn-{draw_load(r, kind)}" for kind in r.sample(KINDS, 3)]
         mix = ["drawn-all-kubernetes"] * (n % 5 == 0)
         print(network, "ko", *loads)
         print(network, "libraft", *loads, *(f"zeroed-{load}" for load in loads))

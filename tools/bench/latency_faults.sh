@@ -16,13 +16,13 @@ impair() { # impair NODE FAULT
 	lossy) shape "$1" 0 loss 10% ;;
 	narrow) shape "$1" 0 rate 2mbit limit 100 ;;
 	far) shape "$1" 50000 ;;
-	disk) echo "$1" >/sys/module/model/parameters/slow_disk ;;
+	disk) write_time "$1" $((50 * durable)) ;;
 	esac
 }
 
 heal() {
 	local i
-	echo 0 >/sys/module/model/parameters/slow_disk
+	disks "$durable" "$iops" "$mb_per_s"
 	for i in 1 2 3; do
 		ip -n labbr link set "v$i" master br0
 		tc -n labbr qdisc del dev "v$i" root 2>/dev/null

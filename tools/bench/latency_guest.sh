@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # latency_guest.sh NETWORK SYSTEM LOAD... - runs in the guest of latency.sh, and adds a line for
-# each load to $LAB_OUT/$RESULTS. latency_plan.py describes the loads.
+# each load to $LAB_OUT/$RESULTS. latency_plan.py describes the loads. In a comparison, SYSTEM is
+# the module: today or released.
 # machine: um-sim -m 1536 -t 1800 -e BENCH_ETCD -e RESULTS
 set -u
 # shellcheck source=tools/lab/guest.sh
@@ -16,18 +17,21 @@ set -u
 . tools/bench/latency_lifecycle.sh
 # shellcheck source=tools/bench/latency_uneven.sh
 . tools/bench/latency_uneven.sh
+# shellcheck source=tools/bench/latency_compare.sh
+. tools/bench/latency_compare.sh
 network=$1 system=$2 KO_LOG=64M KO_RETAIN=0 BENCH_LIBRAFT=bench-libraft-trixie
 # etcd is usually faster if it rarely commits its database.
 ETCD_COMMITS=60s
 # These loads change the links for good, so latency_plan.py gives them a boot of their own.
 UNEVEN='jitter-*|bursts-*|kubernetes|distant|blocks-*|*drawn-*'
 REALTIME_IO=/sys/module/raft/parameters/realtime_io
+MODEL=/sys/module/model/parameters
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
 nodes=3 far_trip='' jitter=0 sigma=0 sector=512 seed=1
 # shellcheck disable=SC1090
 case $network in
-draw-*) . "$LAB_OUT/$network.sh" ;;
+draw-* | compare-*) . "$LAB_OUT/$network.sh" ;;
 lan) round_trip=200 link=10gbit durable=100 iops=0 mb_per_s=2000 fua=1 arrivals=5000 ;;
 cloud) round_trip=1000 link=10gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
 wan) round_trip=40000 link=1gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
@@ -37,6 +41,8 @@ esac
 samples=1500
 [ "$system" != etcd ] || samples=400
 [[ $network != draw-* ]] || samples=200 KO_LOG=48M
+[[ $network != compare-* ]] || samples=500 KO_LOG=128M module=$2 system=ko
+[ "$2" != released ] || RAFT_KO=${RAFT_RELEASED_KO:?}
 # A busy loop in Go's runtime stops simulated time. These short runs can do without its collector.
 [[ $network != draw-* ]] || export GOGC=off
 mapfile -t NODES < <(seq $nodes)
@@ -47,8 +53,13 @@ nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
 own_trip() { if [ "$1" = distant ]; then echo 10000; else echo "${1#blocks-}"; fi; }
 
 disks() { # disks DURABLE_US IOPS MB_PER_S
-	local dir=/sys/module/model/parameters
-	echo "$1" >$dir/durable_us && echo "$2" >$dir/iops && echo "$3" >$dir/mb_per_s && echo $sigma >$dir/sigma
+	echo "$1,$1,$1,$1,$1" >$MODEL/durable_us && echo "$2" >$MODEL/iops && echo "$3" >$MODEL/mb_per_s &&
+		echo $sigma >$MODEL/sigma
+}
+
+write_time() { # write_time NODE DURABLE_US
+	local times IFS=,
+	read -ra times <$MODEL/durable_us && times[$1 - 1]=$2 && echo "${times[*]}" >$MODEL/durable_us
 }
 
 # uplink NODE DELAY_US [NETEM_OPTION...]
@@ -200,6 +211,7 @@ run_load() {
 	bursts-*) bursts "${words[@]:1:3}" "${@:2}" ;;
 	distant) poisson 1000 256 "${@:2}" ;;
 	blocks-*) thinkers 32 100 ;;
+	slow-followers-*) write_time "$leader" 100 && pausers 16 "${words[@]:2}" 256 ;;
 	kubernetes) kubernetes ;;
 	round-trip) udp_round_trip ;;
 	durable-write) client_on "$leader" fsync "/lab/$leader" -n 200 ;;
@@ -256,6 +268,7 @@ with_log_bytes() {
 measure() {
 	local result before=$leader durable=$durable iops=$iops mb_per_s=$mb_per_s scheduler=none
 	[ "$1" != slow-disks ] || durable=10000
+	[[ $1 != slow-followers-* ]] || durable=8000
 	local round_trip=$round_trip far_trip=$far_trip jitter=$jitter sigma=$sigma
 	# With this median and spread, a durable write still takes 1 ms on average.
 	[[ $1 != @(jitter-*|kubernetes) ]] || jitter=20 sigma=775 durable=741
@@ -307,7 +320,7 @@ measure_all() { # measure_all LOAD...
 	for load; do
 		# These loads need a new cluster: they depend on the log's contents or the congestion
 		# window.
-		[[ -z $leader || $previous == zeroed-drawn-* || $load != @(bursts-*|kubernetes|distant|blocks-*|writers-@(150|[2-9]00)|large*|snapshots|slow-disks|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
+		[[ -z $leader || $previous == zeroed-drawn-* || $load != @(bursts-*|kubernetes|distant|blocks-*|writers-@(150|[2-9]00)|large*|snapshots|slow-*|*catch-up|restart|zeroed*|bulk-*|sick-*|loss-*|shared-@(alone|bulk*)) ]] ||
 			cluster_down
 		[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
 		follower=$((leader % nodes + 1)) previous=$load
@@ -317,7 +330,7 @@ measure_all() { # measure_all LOAD...
 }
 
 machine_up || die "cannot set up the machine"
-measure_all "${@:3}"
+if [[ $network == compare-* ]]; then compare_all "${@:3}"; else measure_all "${@:3}"; fi
 # With many writers, etcd's default can be faster. The report takes the better result.
 if [ "$system" = etcd ]; then
 	mapfile -t loads < <(printf '%s\n' "${@:3}" | grep -xE '(writers|jitter)-(8|32|128)')

@@ -79,6 +79,11 @@ def large(size: str, title: str, goals: dict[str, float]) -> dict[str, Load]:
                                   goals=goals)}
 
 
+def slow_followers(shortest_us: int, longest_us: int, goal: float) -> dict[str, Load]:
+    title = f"16 writers pause up to {longest_us / 1000:g} ms, 8 ms followers"
+    return {f"slow-followers-{shortest_us}-{longest_us}": only_on("lan", title, goal, ("ko",))}
+
+
 def etcd_call(title: str, limit: tuple[float, float]) -> Load:
     """The limit is that of raft-etcd's design, which logs renewals and forwards writes."""
     return Load(title, 1.05, goal_on=tuple(NETWORKS), systems=ETCD_API, limit=limit)
@@ -108,6 +113,10 @@ UNEVEN = {
     "bursts-7000-1-1000K-fast": only_on("cloud", "1,000 KiB every 7 s, fast disk", 6, ALL),
     "kubernetes": only_on("cloud", "Kubernetes-like writes", 9, ETCD_API, "p99_ms"),
     "distant": only_on("cloud", "random writes at 10 ms, 0.1 ms disk", 11, LIBRARIES, "p99_ms"),
+    # The leader's disk is fast.  Each goal is 10 % above the figure of version 0.7.
+    **slow_followers(20, 200, 9.1),
+    **slow_followers(200, 1000, 9.4),
+    **slow_followers(500, 1500, 9.4),
 }
 # These need disks with 4 KiB blocks, on which a batch that is too small wastes the most log space.
 LARGE_BLOCKS = {
@@ -202,7 +211,7 @@ LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read", "
 
 # The loads with concurrent writers.  None of them compacts its log.
 CONCURRENT = (r"((used-)?writers|jitter)-(?!1$)\d+|random|pausing|distant|zeroed"
-              r"|(blocks|bulk)-.*|bursts-\d+-(?!1-).*")
+              r"|(blocks|bulk|slow-followers)-.*|bursts-\d+-(?!1-).*")
 
 # The reason for each goal that is missed or barely met, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.

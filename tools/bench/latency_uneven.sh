@@ -16,8 +16,13 @@ uneven_links() {
 	done
 }
 
+# pausers CLIENTS SHORTEST_US LONGEST_US SIZE [OPTION]: each writer pauses before its next command.
+pausers() {
+	client_on "$client" propose -t "$1" --think="$2us-$3us" -s "$4" --warm-up $(($1 * 6)) -n $((samples + $1 * 6)) "${@:5}"
+}
+
 # thinkers CLIENTS SIZE [OPTION]
-thinkers() { client_on "$client" propose -t "$1" -s "$2" --think --warm-up $(($1 * 6)) -n $((samples + $1 * 6)) "${@:3}"; }
+thinkers() { pausers "$1" 20 200 "${@:2}"; }
 
 # poisson RATE SIZE [OPTION]
 poisson() { client_on "$client" propose -t 96 -r "$1" -s "$2" --random --warm-up 40 -n "$samples" "${@:3}"; }

@@ -261,7 +261,7 @@ static int overview(FILE *out)
 	      "                       counts from when each was due\n"
 	      "  --random             with -r: Poisson arrivals, the same in every run\n"
 	      "  --pause T            without -r: a random pause with this mean before each\n"
-	      "  --think              without -r: a pause of 20 to 200 us before each\n"
+	      "  --think[=MIN-MAX]    without -r: a pause before each, default 20us-200us\n"
 	      "  --burst T            without -r: all clients at once, with this period\n"
 	      "  --seed N             other random times; --json then adds quantiles\n"
 	      "  --warm-up N          propose, read: first so many that are not measured\n"
