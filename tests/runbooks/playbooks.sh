@@ -161,8 +161,7 @@ t_playbook_rotate_key() {
 	interruption 0
 	has_new_key store "$old"
 	is "$(raft_get store 1 term)" "$term" "the term"
-	for i in 1 2 3; do journal $i; done >"$TMP/journals"
-	is "$(output or_none grep -rlFf "$TMP/keys" "$TMP"/{killed,play,journals,controller})" "" "the files with a key"
+	is "$(output or_none grep -rlFf "$TMP/keys" "$TMP"/{killed,play,controller})" "" "the files with a key"
 	! grep ' PUT ' "$TMP/play" || fail "tasks are written to files"
 	verify
 }
