@@ -18,9 +18,10 @@ counter() {
 	session=$(ctl 1 session)
 	is "$(ctl 1 propose --result --session "$session" --serial 1 0)" 0 "the total in a session"
 
-	# As the logs fill, the kernel requests a snapshot from the program on each node.
+	# As the logs fill, the kernel requests a snapshot from the program on each node. The first
+	# snapshots can be too close together to keep an entry, so wait for a later one.
 	ones 400
-	for i in 1 2 3; do until_true has_snapshot $i 0 || fail "node $i has no snapshot: $(cat "$TMP/counter.$i")"; done
+	for i in 1 2 3; do until_true has_snapshot $i 100 || fail "node $i has no snapshot: $(cat "$TMP/counter.$i")"; done
 	[ "$(raft_get demo 1 first)" -le "$(raft_get demo 1 snapshot)" ] || fail "no entries are kept for members that lag"
 	is "$(total 2 1)" 401 "the total after a snapshot"
 
