@@ -24,8 +24,30 @@ idle_node() {
 	scrape 1
 }
 
-error_is_reported() {
+overwrites() { dd if=/dev/zero of=/mnt/t1/other bs=4k count=1 conv=notrunc oflag=direct,dsync status=none; }
+
+ext4_error() {
+	overwrites
 	echo 'a test' >"/sys/fs/ext4/${disk#/dev/}/trigger_fs_error"
+	! touch /mnt/t1/new || fail "ext4 is still writable"
+}
+
+# Late versions of 6.1 only abort the journal, which a direct overwrite does not need.
+only_journal_aborted() { [[ $(uname -r) == 6.1.* ]] && overwrites; }
+
+log_still_works() {
+	sleep 660
+	lines a 20 | propose g 1 -q
+	raft_down g 1
+	until_true umount /mnt/t1
+	e2fsck -fy "$disk" || [ $? = 1 ]
+	mount "$disk" /mnt/t1
+	raft_up g 1
+	same_logs g 1
+	once 20 a
+}
+
+error_is_reported() {
 	sleep 660
 	unhealthy 1 1 'BAD DISK' --strict --timeout 1s
 	alert_fires 1 RaftDiskBad peer=1
@@ -34,9 +56,10 @@ error_is_reported() {
 t_idle_read_only() {
 	mount_ext4 512
 	idle_node
-	error_is_reported
+	ext4_error
+	if only_journal_aborted; then log_still_works; else error_is_reported; fi
 }
-t "an idle node reports an ext4 that an error has made read-only" t_idle_read_only 1
+t "an idle node reports an ext4 that an error has made read-only, unless its log still works" t_idle_read_only 1
 
 # A log that was made for small sectors cannot use direct I/O on large ones.
 t_idle_read_only_buffered() {
@@ -47,6 +70,8 @@ t_idle_read_only_buffered() {
 	cat /dev/mapper/small >/mnt/t1/log
 	idle_node
 	klog_has 'made for sectors of 512 bytes'
+	ext4_error
+	! only_journal_aborted || skip "this kernel shows the error only to a real write"
 	error_is_reported
 }
 t "an idle node without direct I/O reports a read-only ext4" t_idle_read_only_buffered 1
