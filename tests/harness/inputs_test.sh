@@ -88,6 +88,7 @@ ports tests/tools/deb-bare.sh deb
 released tests/module/mutants.sh module-mutants
 released tests/runbooks/run.sh runbooks
 released tools/bench/count.sh count
+released tools/bench/latency.sh -
 scenarios tests/coverage/run.sh -
 scenarios tests/mutants/draw.py mutants
 scenarios tests/mutants/paper.sh mutants
