@@ -361,7 +361,7 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	bad.m.entries = bad.entries;
 	bad.entries[0].term = 9;
 	bad.entries[0].type = RAFT_ENTRY_NOOP;
-	case_deliver(c, &bad);
+	case_step(c, n, &ev);
 	CASE_EXPECT(c, case_status(c, 2)->last == 3);
 	/* The same leader now tries to replace entry 1, which is committed. */
 	bad.m.prev_index = 0;

@@ -172,7 +172,7 @@ static void damage_state(struct disk_env *env)
 	 * appended after the truncation.
 	 */
 	state_truncated_lost(env, 5);
-	/* Repeat with a truncation at index 3, where the discarded record stays intact on disk. */
+	/* Repeat at index 3.  The truncated record is then still on disk, but must not return. */
 	state_truncated_lost(env, 3);
 	/* If both slots are lost, the log cannot be repaired. */
 	img_small(env, 512);

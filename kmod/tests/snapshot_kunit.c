@@ -179,8 +179,8 @@ static void snapshot_local_and_incoming(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, s->taking);
 
 	/*
-	 * Hold the mutex, as a process does while it checks whether it can take a snapshot.  The
-	 * worker must wait for the outcome.
+	 * Hold the mutex, like a process that is about to start a local snapshot.  Meanwhile, the
+	 * worker must neither install nor refuse the leader's snapshot.
 	 */
 	mutex_lock(&s->fill);
 	INIT_WORK(&s->work, raft_snapshot_worker);
