@@ -118,10 +118,11 @@ t "a reader's cgroup pays for the entries that a worker reads ahead" t_quota_pre
 
 t_quota_reader_swaps() {
 	cgroup_of 16M
-	part swap 0 96
-	mkswap -q /dev/mapper/swap
-	swapon /dev/mapper/swap
-	trap 'swapoff /dev/mapper/swap' EXIT
+	# Swap to a RAM disk is synchronous. A real disk leaves clean pages, which need no I/O to reclaim.
+	modprobe brd rd_nr=1 rd_size=98304
+	mkswap -q /dev/ram0
+	swapon /dev/ram0
+	trap 'swapoff /dev/ram0; modprobe -r brd' EXIT
 	window_cluster 1
 	large 1 propose g old 10 1000000
 	until_true at_least 1 window 10
@@ -130,7 +131,7 @@ t_quota_reader_swaps() {
 		buffer = bytearray(2 << 20)
 		ballast = b"x" * (24 << 20)
 		# Each open file keeps its last entry, so each read must reclaim more memory.
-		for _ in range(4):
+		for _ in range(6):
 		    assert os.readv(os.open("/dev/raft", os.O_RDONLY), [buffer]) >= 1000000
 	PYTHON
 	! klog_has 'oom-kill' || fail "the OOM killer has run"
