@@ -35,7 +35,7 @@ static int open_file(const char *path, int flags)
 static const char *hint(int error)
 {
 	if (error == EEXIST)
-		return "this group already runs here";
+		return "a group with this name or id already runs here";
 	if (error == EADDRNOTAVAIL)
 		return "the address of NODE is not on this machine";
 	return "see dmesg";

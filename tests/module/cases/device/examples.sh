@@ -15,10 +15,14 @@ t_start_example() {
 	is "$(output ls "$TMP/1")" "" "files after the refusals"
 
 	refused 1 'the address of NODE is not on this machine' start_at 1 new 1 10.77.0.2
+	raft_conf other 1 -p 7100 Id=0xde30
+	raft_up other 1
+	refused 1 'a group with this name or id already runs here' start_at 1 new 1 "${addresses[@]}"
+	raft_down other 1
 	rm "$TMP"/1/demo.*
 
 	for i in 1 2 3; do start_at $i new $i "${addresses[@]}"; done
-	refused 1 'this group already runs here' start_at 1 again 1 "${addresses[@]}"
+	refused 1 'a group with this name or id already runs here' start_at 1 again 1 "${addresses[@]}"
 	ctl 1 propose -q old
 	# A second "new" keeps the log.
 	start_at 1 stop
