@@ -5,6 +5,7 @@
  * It answers each line with "applied", "not applied" or "unknown".  The result follows "applied",
  * unless this node no longer has it.  It comes from this node's replica, such as total.c, for which
  * the client waits too.  If the client is killed, the outcome of its current command is unknown.
+ * A misspelt group looks like a stopped one, so the client warns and keeps waiting for it.
  *
  *	cc client.c -o client $(pkg-config --cflags --libs raftko) && echo 5 | ./client demo
  */
