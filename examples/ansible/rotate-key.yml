@@ -35,7 +35,9 @@
           case $conf:$keys in
           /etc/raft/$group.conf:{{ key_file }} | /etc/raft/$group.conf:/etc/raft/%g.key) ;;
           /etc/raft/$group.conf:*) echo "$conf must have Keys = {{ key_file }}" >&2; exit 1 ;;
-          *:{{ key_file }}) echo "$conf uses the same key file" >&2; exit 1 ;;
+          *)
+            keys=$(echo "$keys" | sed "s/%g/$(basename "$conf" .conf)/g")
+            [ ! "$keys" -ef {{ key_file }} ] || { echo "$conf uses the same key file" >&2; exit 1; } ;;
           esac
         done
         raftctl show $group node

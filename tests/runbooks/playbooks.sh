@@ -173,7 +173,9 @@ t_playbook_rotate_absent() {
 	old=$(ctl 1 show demo keys)
 	at 1 'sed s/^Id.*// /etc/raft/demo.conf >/etc/raft/other.conf'
 	fails_with 'other.conf uses the same key file' playbook rotate-key
-	at 1 'rm /etc/raft/other.conf; cp -p /etc/raft/{demo,own}.key; sed -i s/demo.key/own.key/ /etc/raft/demo.conf'
+	at 1 'ln -s demo.key /etc/raft/other.key; sed -i s/demo.key/%g.key/ /etc/raft/other.conf'
+	fails_with 'other.conf uses the same key file' playbook rotate-key
+	at 1 'rm /etc/raft/other.{conf,key}; cp -p /etc/raft/{demo,own}.key; sed -i s/demo.key/own.key/ /etc/raft/demo.conf'
 	fails_with 'demo.conf must have Keys' playbook rotate-key
 	at 1 'sed -i s/own.key/%g.key/ /etc/raft/demo.conf'
 	systemd_shutdown 3
