@@ -460,19 +460,50 @@ static int group_stop(const char *group, void *arg)
 	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
 }
 
+/* Would a restart from @conf and @log find the running node's current snapshot? */
+static bool finds_snapshot(const struct raft_ioc_status *st, const struct raft_conf *conf,
+			   const char *log)
+{
+	struct raft_snapshot_head head;
+	struct ctl_snapshot now;
+	char path[PATH_MAX];
+	bool found = false;
+
+	for (int i = 0; i < 2 && !found; i++) {
+		int fd;
+
+		if (raft_conf_snapshots(conf, st->node_id, log, i, path, sizeof(path)))
+			continue;
+		fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+		if (fd < 0)
+			continue;
+		/* Verify the contents, because the deleted file may hold a repair of this one. */
+		found = raft_logfile_is_slot(fd) && !offline_snapshot_head(fd, &head) &&
+			head.state == RAFT_SLOT_COMPLETE && head.of.index == st->snapshot &&
+			!offline_snapshot_read(fd, &head, NULL, NULL, NULL);
+		close(fd);
+	}
+	/* During that read, a newer snapshot may have gone into the deleted file. */
+	return found && !ctl_look(st->name, &now) && now.st.snapshot == st->snapshot;
+}
+
 /**
  * ctl_deleted_check() - refuse a stop that would destroy a deleted log or snapshot file
  * @st: the status of the running node
- * @has_log: the caller has found the log at its path
+ * @conf: the configuration for the restart, or NULL if none follows
+ * @log: with @conf, the path at which the caller has found the node's log
  *
  * Return: an exit code.
  */
-int ctl_deleted_check(const struct raft_ioc_status *st, bool has_log)
+int ctl_deleted_check(const struct raft_ioc_status *st, const struct raft_conf *conf,
+		      const char *log)
 {
-	/* Before the first snapshot, the log has all the data. */
-	if (!(st->state & RAFT_STATUS_LOG_DELETED) || (has_log && !st->snapshot))
+	if (!(st->state & RAFT_STATUS_LOG_DELETED))
 		return CTL_OK;
-	if (has_log)
+	/* The log and the current snapshot, if there is one, have all the data. */
+	if (conf && (!st->snapshot || finds_snapshot(st, conf, log)))
+		return CTL_OK;
+	if (conf)
 		ctl_warn("%s: a snapshot file was deleted, so a restart would destroy it.  Save the data with raftctl backup %s FILE --local.  Then give the node a new log, or restore that backup if it is the only node",
 			 st->name, st->name);
 	else

@@ -156,7 +156,7 @@ static int restart_check(struct renumber *r)
 		return code;
 	code = ctl_stop_check(fd, &r->snap, "check the new port, and stop this node first");
 	close(fd);
-	return code ?: ctl_deleted_check(&r->snap.st, true);
+	return code ?: ctl_deleted_check(&r->snap.st, &r->conf, r->log);
 }
 
 static int stop_for_port(const struct renumber *r)

@@ -29,7 +29,7 @@ static int stop_check(struct resize *r)
 	if (!code && raft_ioc_fence_token(fd))
 		code = ctl_fail(RAFT_OP_STOP, -EBUSY, r->conf.name, NULL);
 	close(fd);
-	return code ?: ctl_deleted_check(&r->snap.st, true);
+	return code ?: ctl_deleted_check(&r->snap.st, &r->conf, r->log);
 }
 
 static int keys_check(const struct resize *r)

@@ -69,6 +69,26 @@ t_snapshot_deleted_empty() {
 }
 t "before the first snapshot, a resize replaces a deleted snapshot file" t_snapshot_deleted_empty 1
 
+t_snapshot_deleted_older() {
+	local command file
+	create
+	save_state first 1
+	for command in 'resize g 2M' 'renumber g 1=10.77.0.1:7001'; do
+		save_state "before $command" 1
+		rm "$(or_none grep -L "before $command" "$TMP"/node1/lib/g.snap.?)"
+		unhealthy 1 1 'LOG DELETED' --strict --timeout 1s
+		on_machine 1 "raftctl $command"
+		passes 1 --strict
+		is "$(snap 1 --save -)" "before $command" "the state"
+	done
+	save_state damaged 1
+	rm "$(or_none grep -L damaged "$TMP"/node1/lib/g.snap.?)"
+	file=$(echo "$TMP"/node1/lib/g.snap.?)
+	spoil "$file" "$(grep -abo damaged "$file" | cut -d: -f1)"
+	refused 1 'a snapshot file was deleted' on_machine 1 'raftctl resize g 3M'
+}
+t "resize and renumber replace the deleted older snapshot file, if the current one is intact" t_snapshot_deleted_older 1
+
 # The stop frees the deleted files' inodes, while an open file still asks for the group's status.
 t_snapshot_deleted_stop() {
 	for _ in 1 2 3; do
