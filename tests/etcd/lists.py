@@ -451,14 +451,15 @@ class Story:
         self.end_list(call)
 
     def overtake_child(self, event):
-        """The list may be from before or after an event that happens while a child selects it."""
-        before = self.reader.encoded_whole(**SORTED)
+        """An event that happens while a child selects a list neither changes nor fails it."""
+        fields = SORTED | {"revision": self.reader.revision()}
+        expected = self.reader.encoded_whole(**fields)
         with Connection(self.reader) as connection:
-            with self.reader.stopped_child(connection, **SORTED) as (call, _):
+            with self.reader.stopped_child(connection, **fields) as (call, _):
                 event()
-                after = self.reader.encoded_whole(**SORTED)
-            self.wrong += call.read() not in (before, after)
-            self.compared += 1
+                self.reader.revision()  # catches up with the event
+            self.paused[call] = expected
+            self.end_list(call)
 
     def revoke_lease(self):
         numbers, lease = self.some_keys(), self.writer.send("Lease/LeaseGrant", TTL=9000).ID

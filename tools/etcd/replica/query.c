@@ -21,6 +21,8 @@
 #define PIPE_BYTES	(1 << 20)
 /* Space in front of a response, which lets buffer_move() avoid copying the response. */
 #define HEADROOM	(2 * OUT_ENOUGH)
+/* Asks a child that has sent a selection to send the encoded response too. */
+#define SIGNAL_ENCODE	SIGUSR1
 
 /*
  * The header that a child process sends before its response. @failure points to static data, so the
@@ -67,23 +69,39 @@ static bool is_large(struct response r)
 	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
 }
 
-static void query_retry(struct call *c)
+/* Sends @report and the bytes of @b to the daemon, or exits. */
+static void worker_send(FILE *out, struct report report, const struct buffer *b)
 {
-	call_end(c, &(struct outcome){});
+	report.len = b->end;
+	if (!out || !fwrite(&report, sizeof(report), 1, out) ||
+	    (b->end && !fwrite(b->data, b->end, 1, out)) || fflush(out))
+		_exit(1);
+}
+
+/* Returns only if the daemon cannot stream @selection. Otherwise the daemon kills this process. */
+static void worker_offer(FILE *out, const struct buffer *selection)
+{
+	sigset_t encode;
+	int received;
+
+	sigemptyset(&encode);
+	sigaddset(&encode, SIGNAL_ENCODE);
+	sigprocmask(SIG_BLOCK, &encode, NULL);
+	worker_send(out, (struct report){ .is_selection = true }, selection);
+	sigwait(&encode, &received);
 }
 
 static int worker_main(struct call *c, struct response r, int fd)
 {
-	struct report report = { r.failure };
+	struct buffer selection = {}, encoded = {};
 	FILE *out = fdopen(fd, "w");
-	struct buffer b = {};
 
-	report.is_selection = is_large(r) && !c->needs_copy && listing_select(c->stream, r, &b);
-	if (!r.failure && !report.is_selection)
-		stream_encode(c->stream, &c->memory, r.type, r.message, &b);
-	report.len = b.end;
-	return !out || !fwrite(&report, sizeof(report), 1, out) ||
-	       (b.end && !fwrite(b.data, b.end, 1, out)) || fflush(out);
+	if (is_large(r) && listing_select(c->stream, r, &selection))
+		worker_offer(out, &selection);
+	if (!r.failure)
+		stream_encode(c->stream, &c->memory, r.type, r.message, &encoded);
+	worker_send(out, (struct report){ r.failure }, &encoded);
+	return 0;
 }
 
 /* Forks a child to encode the response @r. If @r is NULL, the child runs the query first. */
@@ -134,32 +152,34 @@ static bool worker_read(struct worker *w)
 	return w->report.failure || (b->data && buffer_len(b) == w->report.len);
 }
 
-/* Answers the worker's call and frees it, or runs it again if its selection came too late. */
-static void worker_finish(struct worker *w)
+/*
+ * Answers the worker's call, or returns false if its selection came too late. The same child then
+ * encodes the response, because a new read could find its revision compacted.
+ */
+static bool worker_answer(struct worker *w)
 {
 	struct response r = { &encoded_message, &w->response, w->report.failure };
 	struct call *c = w->call;
 
-	if (!c->stream || c->stream->ended) {
-		call_free(c);
-	} else if (r.failure || !w->report.is_selection) {
+	if (c->stream->ended)
+		return true;
+	if (r.failure || !w->report.is_selection) {
 		call_respond(c, r);
-		call_free(c);
-	} else if (listing_can_start(&w->response, w->intact_from)) {
-		listing_start(c->stream, &w->response);
-		call_free(c);
-	} else {
-		/* Ask for a copy this time, or frequent compactions could starve the read. */
-		c->needs_copy = true;
-		c->in_flight = 0;
-		query_retry(c);
+		return true;
 	}
+	if (listing_can_start(&w->response, w->intact_from)) {
+		listing_start(c->stream, &w->response);
+		return true;
+	}
+	buffer_free(&w->response);
+	kill(w->pid, SIGNAL_ENCODE);
+	return false;
 }
 
 static void worker_turn(struct worker *w)
 {
-	if (w->call && (!w->call->stream || worker_read(w))) {
-		worker_finish(w);
+	if (w->call && (!w->call->stream || (worker_read(w) && worker_answer(w)))) {
+		call_free(w->call);
 		w->call = NULL;
 		buffer_free(&w->response);
 		event_close(&w->pipe);
@@ -249,6 +269,11 @@ static void query_schedule(struct call *c, const struct outcome *o)
 		call_move(c, &need_budget);
 	else
 		query_run(c, cost);
+}
+
+static void query_retry(struct call *c)
+{
+	call_end(c, &(struct outcome){});
 }
 
 void query_begin(struct call *c, const struct query *query, bool serializable)

@@ -63,7 +63,6 @@ struct query {
  * @in_flight: requests of the library, or child processes, that refer to it
  * @error: the first error of those requests
  * @unsupported: if set, the command needs FORMAT_LIBRARY, and fails with this error otherwise
- * @needs_copy: a child process must encode the response, because a selection came too late
  * @request: the client's message, decoded into @memory
  * @until: its deadline, by now_ms
  * @proposed_at: when its command or barrier last went to the library
@@ -82,7 +81,6 @@ struct call {
 	int in_flight, error;
 	const struct failure *unsupported;
 	const struct query *query;
-	bool needs_copy;
 	struct arena memory;
 	void *request;
 	struct command command;
