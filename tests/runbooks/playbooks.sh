@@ -200,6 +200,8 @@ t_playbook_setting() {
 	three_voters
 	controller_setup
 	set_everywhere 3s
+	# The commands must replace any valid spelling, because a duplicate setting keeps the node from starting.
+	at 3 'sed -i "s/^ElectionTimeout/  electiontimeout /" /etc/raft/demo.conf'
 	set_everywhere 2s
 	fails_with 'expected a duration' set_everywhere 2x
 	restart_machine 3
