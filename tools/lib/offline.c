@@ -17,6 +17,7 @@ struct pass {
 	int fd;
 	u64 size;
 	u64 done;
+	u64 read_ahead_at;	/* where the read-ahead restarts after a failed read, or 0 */
 	offline_progress_fn progress;
 	int (*entry)(void *ctx, const struct raft_disk_record *rec, const u8 *data);
 	void *ctx;
@@ -35,6 +36,10 @@ static int pass_read(void *ctx, u64 pos, void *buf, u32 len)
 	if (err == -EIO) {
 		posix_fadvise(p->fd, 0, 0, POSIX_FADV_RANDOM);
 		posix_fadvise(p->fd, 0, 0, POSIX_FADV_DONTNEED);
+		p->read_ahead_at = pos + len + RAFT_DISK_FOLIO;
+	} else if (p->read_ahead_at && pos >= p->read_ahead_at) {
+		posix_fadvise(p->fd, 0, 0, POSIX_FADV_NORMAL);
+		p->read_ahead_at = 0;
 	}
 	return err;
 }
@@ -49,7 +54,7 @@ static int pass_entry(void *ctx, const struct raft_disk_record *rec, const u8 *d
 int offline_log_scan(int fd, struct raft_disk_scan *scan, offline_progress_fn progress)
 {
 	off_t size = lseek(fd, 0, SEEK_END);
-	struct pass p = { fd, size, 0, progress, scan->entry, scan->ctx };
+	struct pass p = { fd, size, 0, 0, progress, scan->entry, scan->ctx };
 	int err;
 
 	if (size < 0)

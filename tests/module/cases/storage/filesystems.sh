@@ -104,7 +104,8 @@ break_block() {
 	mount /dev/mapper/fs /mnt/tfs
 }
 
-failed_reads() { awk '{ print $1 }' "/sys/dev/block/$(dmsetup info -c --noheadings -o major,minor bad)/stat"; }
+reads_of() { awk '{ print $1 }' "/sys/dev/block/$(dmsetup info -c --noheadings -o major,minor "$1")/stat"; }
+failed_reads() { reads_of bad; }
 
 # bad_sector_on TYPE MIB [OPTION...]: an unused block just behind the last entry becomes unreadable.
 # The log is long enough for the read-ahead to reach large folios, where the kernel has them.
@@ -135,3 +136,26 @@ t "a bad sector on XFS costs no intact entry, and few reads" t_bad_sector_xfs 1
 
 t_bad_sector_btrfs() { bad_sector_on btrfs 128; }
 t "a bad sector on btrfs costs no intact entry, and few reads" t_bad_sector_btrfs 1
+
+# reads_ahead COMMAND...: COMMAND scans a log of 8,192 blocks, with far fewer reads than that.
+reads_ahead() {
+	local reads failed
+	reads=$(reads_of fs) failed=$(failed_reads)
+	"$@"
+	reads=$(($(reads_of fs) - reads)) failed=$(($(failed_reads) - failed))
+	echo "${1##*/}: $reads reads, of which $failed failed" >>"$TMP/remarks"
+	((failed >= 1 && failed <= 11 * 8)) || fail "$1 read the bad sector too often, or never"
+	((reads < 4096)) || fail "$1 read the rest of the log block by block"
+}
+
+t_read_ahead_restarts() {
+	mounted ext4 64 -b 4096
+	cluster g 1 -s 32M
+	raft_down g 1
+	break_block 512 64
+	# Each failed read makes the kernel shrink the read-ahead, and one this small soon reaches zero.
+	blockdev --setra 128 /dev/mapper/fs
+	reads_ahead "$RAFT_TOOLS/raftdump" --check /mnt/tfs/log
+	reads_ahead raft_up g 1
+}
+t "a scan reads ahead again once it has passed a bad sector" t_read_ahead_restarts 1
