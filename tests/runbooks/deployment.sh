@@ -50,14 +50,14 @@ kernel_install() {
 }
 
 machine_install() {
-	local dir=$TMP/node$1 own=(/boot /srv /etc/default /var/backups /var/lib/prometheus /var/lib/systemd) path
+	local dir=$TMP/node$1 own=(/boot /etc/default /var/backups /var/lib/{prometheus,systemd,web}) path
 	mkdir -p "${own[@]/#/$dir/root}"
 	{
 		machine_fstab "$dir"
 		for path in "${own[@]}"; do echo "$dir/root$path $path none bind,X-mount.mkdir"; done
 	} >"$dir.fstab"
 	touch "$dir"/root/boot/vmlinuz-9.{9,10}.0-1-cloud-amd64
-	echo "$1" >"$dir/root/srv/index.html"
+	echo "$1" >"$dir/root/var/lib/web/index.html"
 	echo "192.0.2.$1 node$1" >>/etc/hosts
 	set_address "$1" "192.0.2.$1"
 }

@@ -3,7 +3,7 @@
  * web.c - the deployment's web server, and a client that measures interruptions.  Neither forks,
  * because a new process costs 20 ms in a guest.
  *
- *   runbook-web serve                               answers each request with /srv/index.html
+ *   runbook-web serve                               serves /var/lib/web/index.html
  *   runbook-web watch ADDRESS PORT REQUEST NETNS... sends the HTTP REQUEST until SIGTERM
  *
  * Like a client with several endpoints, the watcher moves on to the next network namespace after a
@@ -40,7 +40,7 @@ static void serve(void)
 	char page[64] = "", request[1024];
 
 	setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	if (read(open("/srv/index.html", O_RDONLY), page, sizeof(page) - 1) < 0 ||
+	if (read(open("/var/lib/web/index.html", O_RDONLY), page, sizeof(page) - 1) < 0 ||
 	    bind(listener, (void *)&addr, sizeof(addr)) || listen(listener, 16))
 		err(1, "serve");
 	while ((fd = accept(listener, NULL, NULL)) >= 0) {
