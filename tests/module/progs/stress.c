@@ -78,8 +78,9 @@ long note(const char *call, long result)
 	for (const char *c = call; *c; c++)
 		hash = hash * 257 + *c;
 	shared->calls++;
-	if (!atomic_exchange(&shared->seen[hash % SEEN_SLOTS], true))
-		dprintf(STDOUT_FILENO, "%s %s\n", call, name);
+	/* Print first: a kill after the mark would hide this result for good. */
+	if (!shared->seen[hash % SEEN_SLOTS] && dprintf(STDOUT_FILENO, "%s %s\n", call, name) > 0)
+		shared->seen[hash % SEEN_SLOTS] = true;
 	return result;
 }
 
