@@ -104,6 +104,15 @@ interrupt() {
 	done
 }
 accepts "one signal ends the run and its steps" interrupt
+
+# The signal arrives after a step has started, but before check.sh has stored the step's pid.
+cp build/processes.sh tests/runner
+cat >>tests/runner/processes.sh <<-'END'
+	set() { builtin set "$@"; [ "$1" != +m ] || { until [ -e build/locked ]; do sleep 0.1; done; kill $$; }; }
+END
+steps 'exec 9>build/lock; flock 9; touch build/locked; sleep 90'
+interrupt_start() { check unit || [ $? -gt 128 ]; flock -w 60 build/lock true; }
+accepts "a signal also ends a step that has only just started" interrupt_start
 mv build/processes.sh tests/runner
 
 # The mock kernel build waits for a later step, so check.sh must run that step in parallel.
