@@ -68,10 +68,10 @@ case_files_of() {
 }
 
 # mutant_files_of STEP [PART]: prints the files of the programs' mutants on which this part depends.
-# A file of cases depends on each list that names one of its cases, which then also runs with hooks.
+# In real time, a case also runs with hooks if a list names it, so the case's file depends on that list.
 mutant_files_of() {
 	case $1 in
-	cases-*) grep -oE '^t_\w+' "tests/module/cases/$2.sh" | grep -rlwF -f /dev/stdin tests/mutants/tools ;;
+	cases-real) grep -oE '^t_\w+' "tests/module/cases/$2.sh" | grep -rlwF -f /dev/stdin tests/mutants/tools ;;
 	tool-mutants) printf '%s\n' tests/mutants/tools{.sh,"/$2.txt"} ;;
 	esac
 }
