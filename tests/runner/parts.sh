@@ -42,6 +42,8 @@ parts_of() {
 	quick:runbooks) echo reboot restore ;;
 	quick:*) ;;
 	*:runbooks) grep -ohP '^t ".*" t_\K\w+' tests/runbooks/*.sh ;;
+	# Each boot of QEMU costs as much as two cases.
+	full:cases-vm) tests/module/plan.py files full vm | cut -d/ -f1 | uniq ;;
 	*:cases-newest) tests/module/plan.py files long sim ;;
 	*:cases-newest-vm) tests/module/plan.py files long vm ;;
 	*:cases-*) tests/module/plan.py files "$TIER" "${1#cases-}" ;;
@@ -59,7 +61,7 @@ files_of_cases() { grep -lwF -f /dev/stdin tests/module/cases/*/*.sh; }
 # case_files_of STEP [PART]: prints the files in tests/module/cases on which this part depends.
 case_files_of() {
 	case $1 in
-	cases-*) echo "tests/module/cases/$2.sh" ;;
+	cases-*) if [[ $2 == */* ]]; then echo "tests/module/cases/$2.sh"; else printf '%s\n' "tests/module/cases/$2"/*.sh; fi ;;
 	idle-ext4) echo tests/module/cases/diagnosis/read_only.sh ;;
 	old-tests) printf '%s\n' tests/module/cases/*/*.sh ;;
 	sanitizers) printf '%s\n' "${SANITIZED_CASES[@]}" | files_of_cases ;;
