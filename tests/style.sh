@@ -81,6 +81,18 @@ cat $dir/spdx
 
 tap_check "tests/README has a line for each folder" \
 	diff <(grep -oP '^  \K\w+(?=/)' tests/README) <(files 'tests/*/*' | cut -d/ -f2 | sort -u)
+
+# The targets in make help, and those in the manual's literal text and examples, but not in its links.
+named_targets() {
+	make -s help | grep -oP '(^make |also: |-install, )\K[a-z][\w.-]*|check-\w+' &&
+		git grep -hoP '(``|`(?=[^`]*`(?!_))|^    |&& |^ *\S*[$#] )make \K[a-z][\w./-]*' '*README*' Documentation
+}
+tried_targets() {
+	grep -hoP "(\bmakes|\binside make|\b(starts|calls) '.*?') \K[a-z][\w./-]*|for target in \K[^;]*" \
+		tests/tools/targets.sh tests/ports/first-run.sh | tr ' ' '\n'
+}
+all_targets_tried() { named_targets >$dir/targets && ! grep -vxFf <(tried_targets) $dir/targets; }
+tap_check "a test runs each make target that the manual names" all_targets_tried
 tap_check "the pictures match their sources" Documentation/pictures/draw.sh --check
 tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation tests/runbooks/cases.sh
 tap_include '' tap_at_least 12 tests/documents.py

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # targets.sh install|packages|develop - runs each target that make help or the manual names, as a user
 # types it. The product's targets run in a tree without tests and without the developers' tools.
-# TAP on stdout.
+# style.sh checks that no target is left out. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -41,15 +41,8 @@ starts() {
 	has "$1" "$tmp/out" "make $2 starts"
 }
 
-# The targets in make help, and those in the manual's literal text and examples, but not in its links.
-named_targets() {
-	{
-		make -s -C "$top" help | grep -oP '(^make |also: |-install, )\K[a-z][\w.-]*|check-\w+'
-		git -C "$top" grep -hoP '(``|`(?=[^`]*`(?!_))|^    |&& |^ *\S*[$#] )make \K[a-z][\w./-]*' '*README*' Documentation
-	} | sort -u
-}
-
-tried_targets() { grep -oP "(\bmakes|\bstarts '.*?') \K[a-z][\w./-]*|for target in \K[^;]*" "$0" | tr ' ' '\n'; }
+# calls COMMAND TARGET: the target's whole recipe is COMMAND.
+calls() { is "$(make -n --no-print-directory -C "$tree" "$2")" "$1" "make $2 calls $1"; }
 
 installed() { find "$stage" ! -type d "$@" -printf '%f\n' | sort | xargs; }
 
@@ -91,13 +84,15 @@ part_packages() {
 
 part_develop() {
 	tar -c -C "$top" .git tests tools/{lab,sim,bench} | tar -x -C "$tree"
-	for target in help tools sim build/raft-etcd-plain compile_commands.json demo; do makes $target; done
+	for target in help tools sim build/raft-etcd-plain compile_commands.json; do makes $target; done
 	! tap_needs_version 0.4 || makes build/raft-sim-0.4
 	SHELL_COMMAND='raftctl propose hello' makes shell
 	makes drill SEEDS=2
-	starts '^== smoke-deps +1 passed' check
-	for target in check-ci check-full check-long; do starts '^== deps +1 passed' $target; done
-	starts '^== simulator +[0-9]+ passed' check-host
+	# The step first-run makes demo and check. harness/check_test.sh tests the options of check.sh.
+	starts '^== deps +1 passed' check-long
+	calls 'tests/check.sh --host' check-host
+	calls 'tests/check.sh' check-ci
+	calls 'tests/check.sh --full' check-full
 	starts '^ok' style
 	starts 'module with counters' coverage
 	starts 'raftctl is not installed|throwaway' check-installed </dev/null
@@ -108,7 +103,6 @@ part_develop() {
 	# Only check that the target starts. The long tier runs it on three machines over ssh.
 	starts 'a: no root shell over ssh' bench HOSTS='a b c' SSH=false
 	RAFT_CACHE=$tmp/cache makes distclean
-	is "$(output named_targets | grep -vxFf <(tried_targets) | xargs)" "" "no target is left untried"
 }
 
 "part_$1"
