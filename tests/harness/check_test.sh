@@ -24,9 +24,9 @@ accepts "each step has a function" defined $(grep -o '^[a-z][^ ]*' tests/runner/
 
 copy .ci/run tests/{check.sh,tap.sh,runner,released/versions.sh} tools/lab/lib.sh
 cd "$tmp/tree" || exit 2
-sed -i -nE '/^(smoke-(build|cases)|programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
+sed -i -nE '/^(smoke-(build|cases|unit)|programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
 printf 'check:\n\t@tests/check.sh --smoke\ncheck-ci:\n\t@tests/check.sh\n' >Makefile
-stand_in tests/module/plan.py '[ "$1" = left ] && echo 7 cases are left || echo some/one some/other'
+stand_in tests/module/plan.py '[ "$1" = left ] && echo 7 cases are left || printf "%s\n" one/file other/file'
 # Mock an ordinary user on Debian with two CPUs. QEMU is missing if NO_QEMU is set.
 stand_in bin/id 'echo 1000'
 stand_in bin/nproc 'echo 2'
@@ -50,7 +50,11 @@ says 'left to make check-full: models'
 says '^The module was tested, '
 says '^7 cases are left'
 says '^make check-ci: 6 passed'
-says '^8 passed, 0 failed, 1 skipped$'
+says '^9 passed, 0 failed, 1 skipped$'
+says '^== smoke-unit '
+rejects "the full tier runs the failing step" 'models exited with 1' check --full
+says '^== smoke-cases '
+rejects "it does not repeat the unit tests of make check" '' grep smoke-unit build/check/seconds-full
 accepts "the host tier" check --host
 says '^The module was not tested'
 says '^2 passed'
@@ -66,7 +70,7 @@ steps 'echo "ok - $1 # SKIP missing root"'
 rejects "a test lacks a privilege under .ci/run" 'may not be skipped, .* root' bash .ci/run
 rejects "make check has not tested the module" 'not tested. make check-host' check --smoke
 steps 'echo "ok - $1"; [ "$1" != smoke_cases ]'
-rejects "only make check fails under .ci/run" '^8 passed, 1 failed' bash .ci/run
+rejects "only make check fails under .ci/run" '^9 passed, 1 failed' bash .ci/run
 
 steps 'echo "ok - $1"; echo "vm.sh: QEMU was killed; it starts once more"'
 accepts "a step passes at the second boot" check unit
@@ -127,12 +131,12 @@ sed -i '1i programs host setup - all' tests/runner/steps.txt
 steps 'echo "${2:-$1}" >>build/ran; [ "$1" != models ] || . build/extra; echo "ok - $1"'
 git init -q
 echo build >.gitignore
-ran() { : >build/ran; check "${@:2}" || :; diff <(grep -v programs build/ran | sort | xargs) - <<<"$1"; }
-all='models some/one some/other unit'
+ran() { : >build/ran; check "${@:2}" || :; diff <(sed /programs/d build/ran | sort | xargs) - <<<"$1"; }
+all='models one other unit'
 echo 'exit 1' >build/extra
 accepts "the full tier with a failure" ran "$all" --full
 says '^4 passed, 1 failed'
-says '^ +[0-9]+ s  cases-vm:some/one$'
+says '^ +[0-9]+ s  cases-vm:one$'
 echo 'echo "ok - $1 # SKIP missing spin"; exit' >build/extra
 accepts "a second call runs only the failed part" ran models --full
 says '^models failed in an earlier call'
@@ -144,8 +148,17 @@ accepts "so does a part whose input changed while it ran" ran models --full
 says '^5 passed, 0 failed'
 accepts "a named step runs again" ran unit --full unit
 accepts "the quick tier reuses nothing" ran 'cases_vm unit'
-stand_in tests/module/cases/some/one.sh '# a comment'
-accepts "a changed file of cases repeats its own part" ran some/one --full
+stand_in tests/module/cases/one/file.sh '# a comment'
+accepts "a changed file of cases repeats its own part" ran one --full
+echo '# a comment' >>tests/check.sh
+accepts "a change to check.sh keeps the results" ran '' --full
+# Each part of cases-vm took 100 s in the earlier call.
+sed -i -E 's/[0-9]+$/100/' build/check/passed/full/cases-vm.*/*
+accepts "a resumed run" ran '' --full
+accepts "a named step after it" ran unit --full unit
+accepts "the tier's seconds add up the parts of each step" head -n 1 build/check/seconds-full
+says '^200 cases-vm$'
+accepts "the named step's seconds are beside them" grep -xE '[0-9]+ unit' build/check/seconds-full-named
 RAFT_KVM=other accepts "a variable of the tests is an input" ran "$all" --full
 stand_in kmod/new.c ''
 accepts "a changed source file repeats all parts" ran "$all" --full
