@@ -146,3 +146,17 @@ t_cause_disk() {
 	raft_level g 1 2 3
 }
 t "a full file system" t_cause_disk
+
+t_wait_paused() {
+	raft_conf g 3
+	raft_up g 1
+	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" wait-leader g --timeout 100s &
+	sleep 1
+	kill -STOP $!
+	sleep 10
+	kill -CONT $!
+	sleep 1
+	raft_up g 2
+	wait $! || fail "wait-leader has given up"
+}
+t "wait-leader keeps waiting after it was stopped and continued" t_wait_paused
