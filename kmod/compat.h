@@ -63,6 +63,16 @@ raft_hrtimer_setup(struct hrtimer *timer,
 #define raft_sk_no_task_frag(sk)	((void)(sk))
 #endif
 
+/* Before 6.3, vfs_fileattr_set() takes the mount's user namespace.  Kbuild reads the header. */
+#ifndef RAFT_HAS_FILEATTR_IDMAP
+#define file_mnt_idmap file_mnt_user_ns
+#endif
+
+/* 6.17 has renamed struct fileattr.  Kbuild reads the header. */
+#ifndef RAFT_HAS_FILE_KATTR
+#define file_kattr fileattr
+#endif
+
 /* 6.14 has kthread_run_worker(); its kthread_create_worker() does not start it. */
 #ifndef kthread_run_worker
 #define kthread_run_worker kthread_create_worker

@@ -19,6 +19,7 @@
  *   elect                    expire the election timeout now
  *   crash [torn]             halt without flushing; after that only "stop" works
  *   rtnl MS                  hold the network lock for MS ms, as a busy driver does
+ *   scrub MS                 make a step of the scrub now, and then every MS ms
  *   compact INDEX            drop the log up to INDEX
  *   snapshot-crash STEP      stop at this step of making a snapshot current: 1 before its
  *			      data is synced, 2 before its header is written, 3 before that is
@@ -200,6 +201,20 @@ static int disk(struct raft_group *g, const struct fault_line *l)
 	return err;
 }
 
+static int hurry_scrub(struct raft_group *g, const struct fault_line *l)
+{
+	struct raft_group_priv *p = g->priv;
+	u32 ms;
+
+	if (l->n != 1 || kstrtou32(l->arg[0], 10, &ms))
+		return -EINVAL;
+	if (!p->fetch.wq)
+		return -ESHUTDOWN;
+	WRITE_ONCE(p->scrub.interval, msecs_to_jiffies(ms));
+	mod_delayed_work(p->fetch.wq, &p->scrub.work, 0);
+	return 0;
+}
+
 static bool is_disk(const char *word)
 {
 	return !strcmp(word, "stall") || !strcmp(word, "error") ||
@@ -242,6 +257,8 @@ static int raft_fault_command(struct raft_group *g, char *line)
 		return snapshot_crash(g, &l);
 	if (!strcmp(l.word, "rtnl"))
 		return hold_rtnl(&l);
+	if (!strcmp(l.word, "scrub"))
+		return hurry_scrub(g, &l);
 	if (is_disk(l.word))
 		return disk(g, &l);
 	return raft_thread_call(g->priv->wakeup.thread, run_line, &l);
@@ -256,8 +273,8 @@ static int show_rules(void *arg)
 {
 	struct fault_show *s = arg;
 
-	seq_printf(s->m, "paused %d\nattached %d\n", raft_net_paused(&s->p->link),
-		   s->p->attached);
+	seq_printf(s->m, "paused %d\nattached %d\nscrubs %llu\n", raft_net_paused(&s->p->link),
+		   s->p->attached, READ_ONCE(s->p->scrub.steps));
 	raft_net_show_faults(&s->p->link, s->m);
 	return 0;
 }

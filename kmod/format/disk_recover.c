@@ -368,6 +368,38 @@ static int recover_end(struct raft_disk_scan *s,
 }
 
 /**
+ * raft_disk_check_head() - verify the size, the superblock and the hard state of a log in use
+ * @s: a zeroed scan, in which the caller has set @s->read, @s->ctx, @s->buf and @s->size
+ * @sb: the superblock that the file must have
+ * @generation: that of a hard state which was durable before the call
+ *
+ * One bad copy in a slot is no damage, because recovery would use the other copy.
+ *
+ * Context: Calls @s->read.
+ * Return: 0; -EILSEQ (see @s->bad); or an error from @s->read.
+ */
+int raft_disk_check_head(struct raft_disk_scan *s, const struct raft_disk_super *sb,
+			 u64 generation)
+{
+	int err;
+
+	if (s->size < sb->data_end)
+		return report_damage(s, RAFT_DISK_SHORT, 0, s->size);
+	/* raft_disk_window() would read ahead, and take an unreadable block for zeros. */
+	err = s->read(s->ctx, 0, s->buf, RAFT_DISK_DATA_POS);
+	if (err)
+		return err;
+	s->win_len = RAFT_DISK_DATA_POS;
+	if (pass_super(s) || s->super.log_id != sb->log_id)
+		return report_damage(s, RAFT_DISK_SUPER, 0, 0);
+	if (pass_state(s) || s->forgot)
+		return report_damage(s, RAFT_DISK_STATE, 0, RAFT_DISK_STATE_POS);
+	if (s->state.generation < generation)
+		return report_damage(s, RAFT_DISK_STATE_LOST, 0, RAFT_DISK_STATE_POS);
+	return 0;
+}
+
+/**
  * raft_disk_recover() - read and verify a whole log, and find its end
  * @s: inputs and results; see struct raft_disk_scan
  *

@@ -353,3 +353,14 @@ int raft_disk_next(struct raft_disk_scan *s, struct raft_disk_record *rec,
 	s->tail = raft_disk_point(rec);
 	return 0;
 }
+
+/* raft_disk_next() has found no record.  Could an unreadable block be the reason? */
+bool raft_disk_next_is_unread(const struct raft_disk_scan *s)
+{
+	/* The start of the ring matters only for a record that may not fit before the end. */
+	bool may_wrap = s->tail.pos + RAFT_DISK_BUF > s->super.data_end;
+
+	if (s->bad.reason == RAFT_DISK_UNREAD)
+		return may_wrap || s->bad.pos >= s->tail.pos;
+	return may_wrap && s->first_read && s->first_reason == RAFT_DISK_UNREAD;
+}

@@ -365,6 +365,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 			ioc->name, ioc->node_id);
 	INIT_WORK(&p->refill, boot_refill);
 	raft_disk_health_init(&p->disk_health);
+	raft_scrub_init(&p->scrub);
 	raft_log_path_init(&p->log_path, files->log);
 	err = raft_fetch_init(&p->fetch, g);
 	if (err)
@@ -389,6 +390,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 	if (err)
 		return err;
 	raft_disk_health_start(p);
+	raft_scrub_start(p);
 	pr_info("%s: node %u started: boot %llu, last entry %llu, term %llu%s%s\n",
 		ioc->name, ioc->node_id, boot.incarnation, boot.last_index,
 		boot.hs.term, boot.fresh ? ", new log" : "",

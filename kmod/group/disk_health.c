@@ -5,7 +5,6 @@
  * Neither stops a node.  The probe writes no data: a failed write stops a node, so a short fault
  * of shared storage would stop all the nodes of an idle group.
  */
-#include <linux/fs.h>
 #include <linux/ktime.h>
 
 #include "disk_health.h"
@@ -68,12 +67,6 @@ void raft_disk_health_init(struct raft_disk_health *d)
 /* Start the probes, once the log is open.  Process context. */
 void raft_disk_health_start(struct raft_group_priv *p)
 {
-	struct file *log = raft_wal_file(p->g->wal);
-
-	/* An update of the access time is a write, whose failure would abort the journal. */
-	spin_lock(&log->f_lock);
-	log->f_flags |= O_NOATIME;
-	spin_unlock(&log->f_lock);
 	queue_delayed_work(p->fetch.wq, &p->disk_health.probe, PROBE_INTERVAL);
 }
 

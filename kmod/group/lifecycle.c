@@ -303,6 +303,7 @@ static void group_close_log(struct raft_group *g)
 void raft_group_close(struct raft_group *g)
 {
 	raft_disk_health_stop(&g->priv->disk_health);
+	raft_scrub_stop(&g->priv->scrub);
 	raft_fetch_stop(&g->priv->fetch);
 	raft_snapshot_policy_stop(&g->priv->policy);
 	raft_snapshots_close(g->snapshots);

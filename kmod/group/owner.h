@@ -31,6 +31,7 @@
 #include "net/raft_net.h"
 #include "lib/printk.h"
 #include "lib/thread.h"
+#include "scrub.h"
 #include "snapshot.h"
 #include "timer.h"
 
@@ -75,6 +76,7 @@
  * @evict: the eviction state
  * @fetch: reads evicted entries back for @core
  * @disk_health: detects a dead disk
+ * @scrub: detects changed files
  * @disk_slow: detects a slow disk
  * @log_path: where the log was at the start
  * @wal_last: counters of the log when it was closed; [g->pub_lock]
@@ -121,6 +123,7 @@ struct raft_group_priv {
 	struct raft_evict evict;
 	struct raft_fetch fetch;
 	struct raft_disk_health disk_health;
+	struct raft_scrub scrub;
 	struct raft_disk_slow disk_slow;
 	struct raft_log_path log_path;
 	struct raft_wal_stat wal_last;

@@ -252,7 +252,7 @@ static inline u64 raft_group_memory(const struct raft_status *st)
 
 struct raft_wal *raft_group_hold_wal(struct raft_group *g);
 void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st);
-bool raft_group_log_is_deleted(struct raft_group *g);
+u32 raft_group_log_state(struct raft_group *g);
 struct raft_wal *raft_group_take_wal(struct raft_group *g);
 
 /* disk_health.c, disk_slow.c and log_path.c: faults that are only reported */

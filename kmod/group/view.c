@@ -160,15 +160,19 @@ void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st)
 	spin_unlock(&g->pub_lock);
 }
 
-/* Is the group running on a log file that has been deleted? */
-bool raft_group_log_is_deleted(struct raft_group *g)
+/* Return RAFT_STATUS_LOG_DELETED and RAFT_STATUS_LOG_DAMAGED, as they apply to the log's file. */
+u32 raft_group_log_state(struct raft_group *g)
 {
-	bool deleted;
+	u32 state = 0;
 
 	spin_lock(&g->pub_lock);
-	deleted = g->wal && raft_wal_is_deleted(g->wal);
+	if (g->wal && raft_wal_is_deleted(g->wal))
+		state = RAFT_STATUS_LOG_DELETED;
+	/* Released programs know only the first flag, whose remedy is also a backup. */
+	if (g->wal && raft_wal_is_damaged(g->wal))
+		state = RAFT_STATUS_LOG_DELETED | RAFT_STATUS_LOG_DAMAGED;
 	spin_unlock(&g->pub_lock);
-	return deleted;
+	return state;
 }
 
 /* Return this node's current address. */

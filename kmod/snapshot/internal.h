@@ -8,6 +8,7 @@
  * queue.c      the queues between the owner thread and the worker
  * worker.c     storing incoming chunks, and reading outgoing chunks
  * verify.c     detecting corruption
+ * scrub.c      reading the current snapshot back, periodically
  * fault.c      fault injection (RAFT_FAULTS)
  */
 #ifndef _RAFT_SNAPSHOT_INTERNAL_H

@@ -56,6 +56,7 @@ int raft_slot_file_open(struct raft_slot_file *slot, struct file *file)
 		return err;
 	slot->host = raft_file_host(file);
 	slot->file = get_file(file);
+	raft_file_keep_atime(file);
 	return 0;
 }
 

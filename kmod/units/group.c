@@ -23,6 +23,7 @@
 #include "group/publish.c"
 #include "group/reports.c"
 #include "group/retention.c"
+#include "group/scrub.c"
 #include "group/self_check.c"
 #include "group/service_log.c"
 #include "group/snapshot_events.c"

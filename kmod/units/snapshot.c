@@ -4,6 +4,7 @@
  */
 #include "snapshot/open.c"
 #include "snapshot/queue.c"
+#include "snapshot/scrub.c"
 #include "snapshot/slot_file.c"
 #include "snapshot/slots.c"
 #include "snapshot/verify.c"

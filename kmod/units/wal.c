@@ -11,4 +11,5 @@
 #include "wal/probe.c"
 #include "wal/queue.c"
 #include "wal/reader.c"
+#include "wal/scrub.c"
 #include "wal/writer.c"

@@ -106,6 +106,17 @@ int raft_file_settle(struct file *file)
 }
 
 /*
+ * Keep reads from updating the access time of @file.  That would be a write on an idle node, and
+ * its failure would abort the journal.  Any context.
+ */
+void raft_file_keep_atime(struct file *file)
+{
+	spin_lock(&file->f_lock);
+	file->f_flags |= O_NOATIME;
+	spin_unlock(&file->f_lock);
+}
+
+/*
  * Decide whether to retry a read or write, and sleep first if so. -ENOMEM is retried for ten
  * seconds, which is safe because the file system has promised nothing.  A sync is never retried.
  */
@@ -189,18 +200,29 @@ static int file_read(struct raft_wal *wal, u64 pos, void *buf, u32 len)
 	return 0;
 }
 
-/* Read from the disk, bypassing the page cache. */
-static int direct_fetch(struct raft_wal *wal, u64 pos, struct raft_wal_area *to,
-			u32 at, u32 len)
+/**
+ * raft_file_read_direct() - read from the disk, bypassing the page cache
+ * @file: a log or snapshot file
+ * @pos: position in the file, a multiple of 4096
+ * @to: the buffer
+ * @at: offset in @to, a multiple of 4096
+ * @len: number of bytes, a multiple of 4096 unless the file ends there
+ *
+ * Context: Process context; sleeps for the disk.
+ * Return: 0; -EINVAL or -EOPNOTSUPP if the file system refuses direct I/O; or an I/O error.
+ */
+int raft_file_read_direct(struct file *file, u64 pos, struct raft_wal_area *to, u32 at, u32 len)
 {
+	u32 end = at + (u32)raft_disk_round_up(len, RAFT_DISK_BLOCK_MAX);
 	struct iov_iter iter;
 	struct kiocb iocb;
 	ssize_t ret;
 
-	iov_iter_bvec(&iter, ITER_DEST, to->bvec,
-		      DIV_ROUND_UP(at + len, PAGE_SIZE), at + len);
+	if (!(file->f_mode & FMODE_CAN_ODIRECT))
+		return -EINVAL;
+	iov_iter_bvec(&iter, ITER_DEST, to->bvec, DIV_ROUND_UP(end, PAGE_SIZE), end);
 	iov_iter_advance(&iter, at);
-	init_sync_kiocb(&iocb, wal->file);
+	init_sync_kiocb(&iocb, file);
 	iocb.ki_pos = pos;
 	iocb.ki_flags |= IOCB_DIRECT;
 	/*
@@ -209,11 +231,17 @@ static int direct_fetch(struct raft_wal *wal, u64 pos, struct raft_wal_area *to,
 	 */
 	if (IOPRIO_PRIO_CLASS(iocb.ki_ioprio) == IOPRIO_CLASS_IDLE)
 		iocb.ki_ioprio = IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, IOPRIO_NR_LEVELS - 1);
-	ret = wal->file->f_op->read_iter(&iocb, &iter);
+	ret = file->f_op->read_iter(&iocb, &iter);
 	if (ret < 0)
 		return (int)ret;
 	invalidate_kernel_vmap_range(to->buf + at, len);
-	return ret == len ? 0 : -EIO;
+	return ret >= len ? 0 : -EIO;
+}
+
+static int direct_fetch(struct raft_wal *wal, u64 pos, struct raft_wal_area *to,
+			u32 at, u32 len)
+{
+	return raft_file_read_direct(wal->file, pos, to, at, len);
 }
 
 static int buffered_fetch(struct raft_wal *wal, u64 pos,

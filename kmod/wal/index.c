@@ -190,6 +190,18 @@ struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 	return *mark_at(m, n - 1);
 }
 
+/* Get the first mark after entry @index.  Returns false if there is none.  Under wal->lock. */
+bool raft_wal_mark_after(struct raft_wal *wal, u64 index, struct raft_disk_point *mark)
+{
+	struct raft_wal_marks *m = &wal->marks;
+	u32 n = marks_up_to(m, index, U64_MAX);
+
+	if (n == m->n)
+		return false;
+	*mark = *mark_at(m, n);
+	return true;
+}
+
 /**
  * raft_wal_epoch_end() - find the last index that a walk may read
  * @wal: log, whose lock is held
@@ -234,9 +246,10 @@ u64 raft_wal_before(struct raft_wal *wal, u64 last, u64 bytes)
 
 /* --- walk --------------------------------------------------------------- */
 
-static int walk_read(void *ctx, u64 pos, void *buf, u32 len)
+/* The usual raft_disk_scan.read of a struct raft_wal_walk.  May sleep for the disk. */
+int raft_wal_walk_read(void *walk, u64 pos, void *buf, u32 len)
 {
-	struct raft_wal_walk *w = ctx;
+	struct raft_wal_walk *w = walk;
 
 	if (raft_wal_fault_unread(w->wal))
 		return -EIO;
@@ -259,7 +272,7 @@ void raft_wal_walk_init(struct raft_wal_walk *w, struct raft_wal *wal,
 	memset(w, 0, sizeof(*w));
 	w->wal = wal;
 	w->area = area;
-	w->scan.read = walk_read;
+	w->scan.read = raft_wal_walk_read;
 	w->scan.ctx = w;
 	w->scan.buf = area->buf;
 }

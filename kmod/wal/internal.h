@@ -10,6 +10,7 @@
  * gaps.c     tracks the entries that are not commands
  * reader.c   reads entries back
  * probe.c    tests an idle disk
+ * scrub.c    verifies the file while the log is in use
  * backend.c  direct I/O, or page cache and fsync
  * fault.c    faults for tests (RAFT_FAULTS)
  *
@@ -44,18 +45,6 @@
 #define RAFT_WAL_STEP_ITEMS	(RAFT_MAX_PENDING + RAFT_MAX_BATCH + 4)
 
 static_assert(RAFT_DISK_RECORD_MAX + RAFT_DISK_ALIGN <= RAFT_WAL_BUF);
-
-/**
- * struct raft_wal_area - memory for direct I/O
- * @buf: virtual address of the buffer
- * @bvec: pages of the buffer
- * @size: size in bytes
- */
-struct raft_wal_area {
-	u8 *buf;
-	struct bio_vec *bvec;
-	u32 size;
-};
 
 /**
  * struct raft_wal_backend - I/O operations on the log file
@@ -247,6 +236,38 @@ struct raft_wal_reader {
 };
 
 /**
+ * struct raft_wal_scrub - the progress and the result of the scrub; only raft_wal_scrub() writes it
+ * @reader: the reader of the current step, or NULL between steps
+ * @left: bytes that the current step has yet to verify
+ * @error: the last read error of the current step, or 0
+ * @error_len: length of that read
+ * @error_pos: position of that read
+ * @logged_pos: position of the last read error that was logged, if @logged is set
+ * @logged: a read error was logged, and no pass has been complete since
+ * @in_pass: a pass is under way, and the next four fields are valid
+ * @incomplete: a read error has kept the pass from verifying something
+ * @at: end of the last record that the pass has verified or skipped
+ * @last: last entry of the pass
+ * @step_bytes: bytes that each step of the pass verifies
+ * @damaged: the file lacks something that was written to it; READ_ONCE()
+ */
+struct raft_wal_scrub {
+	struct raft_wal_reader *reader;
+	u64 left;
+	int error;
+	u32 error_len;
+	u64 error_pos;
+	u64 logged_pos;
+	bool logged;
+	bool in_pass;
+	bool incomplete;
+	struct raft_disk_point at;
+	u64 last;
+	u64 step_bytes;
+	bool damaged;
+};
+
+/**
  * struct raft_wal - a write-ahead log
  * @name: the group's name, for messages
  * @file: the log file, with a reference held
@@ -298,6 +319,8 @@ struct raft_wal_reader {
  * @crowded: [worker] a write set was limited by the size of @area
  * @page: [worker] buffer for writing a hard-state slot
  * @page_bvec: bio_vec for @page
+ *
+ * @scrub: the state of scrub.c
  *
  * @writes: number of writes
  * @bytes: total bytes written
@@ -363,6 +386,8 @@ struct raft_wal {
 	struct page *page;
 	struct bio_vec page_bvec;
 
+	struct raft_wal_scrub scrub;
+
 	u64 writes;
 	u64 bytes;
 	u64 began;
@@ -401,8 +426,6 @@ void raft_wal_free(struct raft_wal *wal);
 /* buffer.c */
 int raft_wal_areas_init(void);
 void raft_wal_areas_exit(void);
-int raft_wal_area_init(struct raft_wal_area *a, u32 bytes, gfp_t gfp);
-void raft_wal_area_free(struct raft_wal_area *a);
 void raft_wal_enlarge(struct raft_wal *wal);
 void raft_wal_shrink(struct raft_wal *wal);
 
@@ -424,6 +447,8 @@ void raft_wal_marks_trim(struct raft_wal *wal);
 struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 					    const struct raft_disk_point *base,
 					    u64 index);
+bool raft_wal_mark_after(struct raft_wal *wal, u64 index, struct raft_disk_point *mark);
+int raft_wal_walk_read(void *walk, u64 pos, void *buf, u32 len);
 void raft_wal_walk_init(struct raft_wal_walk *w, struct raft_wal *wal,
 			struct raft_wal_area *area);
 int raft_wal_walk_to(struct raft_wal_walk *w, u64 index);
@@ -431,6 +456,8 @@ int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at);
 
 /* reader.c */
 void raft_wal_wait_readers(struct raft_wal *wal);
+int raft_wal_read_quietly(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
+			  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx);
 
 /* queue.c */
 void raft_wal_report(struct raft_wal *wal, u64 seq, u64 index, u64 term,

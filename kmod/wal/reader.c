@@ -219,6 +219,29 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 	return (int)done;
 }
 
+/* Like raft_wal_read(), but does not log damage. */
+int raft_wal_read_quietly(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
+			  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx)
+{
+	struct raft_disk_state st;
+	int ret;
+
+	if (rd->walk.wal != wal)
+		raft_wal_walk_init(&rd->walk, wal, &rd->area);
+	/* A block that was unreadable in an earlier call gets another try. */
+	do {
+		rd->resumed = false;
+		ret = first ? reader_seek(rd, wal, &st, first - 1) : -ENODATA;
+		if (!ret) {
+			rd->log_id = wal->super.log_id;
+			ret = reader_read(rd, wal, &st, n, max_bytes, fn, ctx);
+		}
+		if (ret < 0)
+			rd->log_id = 0;
+	} while (ret == -EAGAIN || (ret == -EILSEQ && rd->resumed));
+	return ret == -ENOENT ? 0 : ret;
+}
+
 /**
  * raft_wal_read() - read durable entries back from the disk
  * @wal: the log, held with raft_wal_hold()
@@ -242,24 +265,8 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 		  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx)
 {
-	struct raft_disk_state st;
-	int ret;
+	int ret = raft_wal_read_quietly(wal, rd, first, n, max_bytes, fn, ctx);
 
-	if (rd->walk.wal != wal)
-		raft_wal_walk_init(&rd->walk, wal, &rd->area);
-	/* A block that was unreadable in an earlier call gets another try. */
-	do {
-		rd->resumed = false;
-		ret = first ? reader_seek(rd, wal, &st, first - 1) : -ENODATA;
-		if (!ret) {
-			rd->log_id = wal->super.log_id;
-			ret = reader_read(rd, wal, &st, n, max_bytes, fn, ctx);
-		}
-		if (ret < 0)
-			rd->log_id = 0;
-	} while (ret == -EAGAIN || (ret == -EILSEQ && rd->resumed));
-	if (ret == -ENOENT)
-		return 0;
 	if (ret == -EILSEQ)
 		pr_err_ratelimited("%s: node %u: entry %llu cannot be read: the log is damaged at entry %llu, byte %llu: %s\n",
 				   wal->name, wal->super.node_id,

@@ -3,7 +3,8 @@
  * wal_read_test.c - injects read errors and corruption into a log that is in use.
  *
  * Each fault is tried at each position.  A read may fail, and the log may stop.  But no reader may
- * get a wrong entry, and no entry may be missing at the next start.
+ * get a wrong entry, and no entry may be missing at the next start.  The scrub must report the
+ * corruption, and nothing else.
  */
 #include "mem_disk.h"
 #include "lib/payload.h"
@@ -112,12 +113,17 @@ static void log_read(u64 first)
 	raft_wal_reader_free(rd);
 }
 
-static void begin(u32 bytes)
+static void begin_on(u64 disk_bytes, u32 bytes)
 {
-	mem_disk_init(&disk, DISK_BYTES, BLOCK);
+	mem_disk_init(&disk, disk_bytes, BLOCK);
 	log_open();
 	len = bytes;
 	last = 0;
+}
+
+static void begin(u32 bytes)
+{
+	begin_on(DISK_BYTES, bytes);
 }
 
 static void end(void)
@@ -403,6 +409,207 @@ static void test_stale_read_ahead(void)
 	end();
 }
 
+/* --- the scrub ---------------------------------------------------------- */
+
+#define MIB	(1 << 20)
+
+static u64 read_before, largest_read;
+
+static void note_read(void)
+{
+	largest_read = max(largest_read, disk.bytes_read - read_before);
+	read_before = disk.bytes_read;
+}
+
+static void log_commit(u64 index)
+{
+	struct raft_persist b = {
+		.what = RAFT_PERSIST_HARD_STATE, .hs = { .term = terms[last], .commit = index },
+	};
+
+	submit(NULL, &b);
+}
+
+/* Begin a log of @mib MiB with @n committed entries. */
+static void begin_committed(u64 mib, u32 bytes, u64 n)
+{
+	begin_on(mib * MIB, bytes);
+	while (last < n)
+		log_write(last + 1, 1, 1);
+	log_commit(last);
+}
+
+/* Make up to @n steps.  Returns the number of the first step that ends with the alarm, or 0. */
+static int scrub(int n)
+{
+	for (int step = 1; step <= n; step++) {
+		while (raft_wal_scrub(wal))
+			;
+		if (raft_wal_is_damaged(wal))
+			return step;
+	}
+	return 0;
+}
+
+static void flip(u64 pos)
+{
+	disk.medium[pos] ^= 0xff;
+}
+
+static void test_scrub_pace(void)
+{
+	u64 writes, first_step;
+
+	begin_committed(16, 250000, 48);
+	writes = disk.writes;
+	read_before = disk.bytes_read;
+	first_step = disk.bytes_read;
+	disk.before_read = note_read;
+	ok(!scrub(1), "the scrub accepts an intact log");
+	first_step = disk.bytes_read - first_step;
+	ok(first_step >= 4 * MIB && first_step < 5 * MIB, "a step reads about 4 MiB");
+	flip(10 * MIB + MIB / 2);
+	ok(scrub(4) == 2, "the step that reaches the damage reports it");
+	note_read();
+	ok(largest_read == RAFT_SCRUB_READ, "no read exceeds 128 KiB, even for a large command");
+	ok(disk.writes == writes && !failed, "the scrub neither writes nor fails the log");
+	ok(raft_scrub_step_bytes(8ULL << 30) * 288 >= 8ULL << 30, "a pass takes at most a day");
+	disk.before_read = NULL;
+	scrub(1);
+	ok(raft_wal_is_damaged(wal), "a step that stops short of the damage keeps the alarm");
+	log_cut(48);
+	scrub(1);
+	ok(!raft_wal_is_damaged(wal), "a whole pass after its compaction ends the alarm");
+	end();
+}
+
+static void test_scrub_head(void)
+{
+	static u8 old[RING];
+
+	begin_committed(1, 100, 3);
+	memcpy(old, disk.medium, RING);
+	log_commit(last);
+	flip(BLOCK + 24);
+	ok(!scrub(1), "one bad copy of a hard state is no damage");
+	flip(BLOCK + BLOCK / 2 + 24);
+	ok(scrub(1), "two bad copies are");
+	log_commit(last);
+	log_commit(last);
+	ok(!scrub(1), "new hard states repair that");
+	disk.inode.i_size--;
+	ok(scrub(1), "the scrub notices a shorter file");
+	disk.inode.i_size++;
+	flip(40);
+	flip(BLOCK / 2 + 40);
+	ok(scrub(1), "... a bad superblock");
+	memcpy(disk.medium, old, RING);
+	ok(scrub(1), "... and an old hard state");
+	end();
+}
+
+/* The first read of the hard state sees both copies of a slot torn, and the next one does not. */
+static void tear_state(void)
+{
+	flip(BLOCK + 24);
+	flip(BLOCK + BLOCK / 2 + 24);
+	if (!--reads_left)
+		disk.before_read = NULL;
+}
+
+static void test_scrub_torn_read(void)
+{
+	begin_committed(1, 100, 3);
+	reads_left = 2;
+	disk.before_read = tear_state;
+	ok(!scrub(1), "a read that overlaps a write of the hard state raises no alarm");
+	end();
+}
+
+/* The log has wrapped, and an earlier leader's entries lie behind a truncation. */
+static void begin_wrapped(void)
+{
+	begin_committed(3, 30000, 80);
+	log_cut(60);
+	while (last < 115)
+		log_write(last + 1, 1, 1);
+	for (log_write(106, 1, 2); last < 125;)
+		log_write(last + 1, 1, 2);
+	log_commit(last);
+}
+
+static void test_scrub_read_errors(void)
+{
+	u32 alarms = 0, missed = 0;
+
+	begin_wrapped();
+	for (u64 pos = 0; pos < disk.size; pos += 3 * BLOCK) {
+		unreadable(pos, pos + BLOCK);
+		disk.bad_error = pos / BLOCK % 2 ? -EILSEQ : -EIO;
+		alarms += !!scrub(3);
+	}
+	unreadable(0, disk.size);
+	ok(!alarms && !scrub(40), "no read error raises the alarm, wherever it is");
+	end();
+	for (u64 pos = 0; pos < MIB / 2; pos += 5 * BLOCK) {
+		begin_committed(4, 30000, 50);
+		unreadable(pos, pos + BLOCK);
+		memset(disk.medium + MIB, 0, 65536);
+		missed += !scrub(6);
+		end();
+	}
+	ok(!missed, "the pass continues behind a read error");
+}
+
+static void test_scrub_hidden_damage(void)
+{
+	begin_committed(4, 30000, 50);
+	flip(MIB + BLOCK);
+	scrub(1);
+	unreadable(MIB, MIB + 2 * BLOCK);
+	for (int step = 0; step < 8; step++)
+		scrub(1);
+	ok(raft_wal_is_damaged(wal), "a pass with a read error does not end the alarm");
+	end();
+}
+
+static void scrub_once(void)
+{
+	wrong += !!scrub(1);
+}
+
+static void wrap_again(void)
+{
+	log_cut(120);
+	while (last < 200)
+		log_write(last + 1, 1, 2);
+}
+
+static void test_scrub_beside_writes(void)
+{
+	wrong = 0;
+	begin_committed(1, 5000, 10);
+	log_write(11, 20, 1);
+	disk.during = scrub_once;
+	log_write(15, 20, 2);
+	log_cut(5);
+	disk.during = NULL;
+	ok(!wrong, "a truncation or a compaction in flight raises no alarm");
+	end();
+	mishap = wrap_again;
+	for (int n = 1; n <= 20; n++) {
+		begin_wrapped();
+		reads_left = n;
+		disk.before_read = count_read;
+		scrub_once();
+		end();
+	}
+	ok(!wrong, "nor do new entries that overwrite those being read");
+	begin_wrapped();
+	ok(raft_wal_scrub(wal) && raft_wal_scrub(wal), "a log can be closed within a step");
+	end();
+}
+
 int main(void)
 {
 	raft_wal_init();
@@ -420,6 +627,12 @@ int main(void)
 	test_read_once(3900, "a compacted log is read once");
 	test_read_once(66000, "... also if its records straddle the read-ahead");
 	test_stale_read_ahead();
+	test_scrub_pace();
+	test_scrub_head();
+	test_scrub_torn_read();
+	test_scrub_read_errors();
+	test_scrub_hidden_damage();
+	test_scrub_beside_writes();
 	raft_wal_exit();
 	return tap_done();
 }
