@@ -38,6 +38,7 @@ int raft_logfile_read(struct raft_logfile *log, const char *path);
 int raft_logfile_allocate(int fd, uint64_t size);
 void raft_logfile_started(const char *path);
 bool raft_logfile_is_copy_on_write(int fd);
+bool raft_logfile_lacks_checksums(int fd);
 bool raft_logfile_names_device(const char *path);
 int raft_logfile_is_blank(int fd, uint64_t size, bool *blank);
 bool raft_logfile_is_leftover(const char *path);
