@@ -39,6 +39,9 @@ static int log_open(const struct raft_conf *conf, const char *path,
 	if (raft_logfile_is_copy_on_write(log->fd))
 		ctl_warn("%s: %s is on a copy-on-write file system, so the node can fail when that is full: prefer ext4 or XFS",
 			 conf->name, path);
+	if (raft_logfile_lacks_checksums(log->fd))
+		ctl_warn("%s: warning: %s has no checksums, so btrfs may read it from a disk that has missed writes.  To copy it to a file with checksums, give it another size with raftctl resize",
+			 conf->name, path);
 	return CTL_OK;
 }
 
@@ -488,7 +491,7 @@ static bool finds_snapshot(const struct raft_ioc_status *st, const struct raft_c
 }
 
 /**
- * ctl_deleted_check() - refuse a stop that would destroy a deleted log or snapshot file
+ * ctl_deleted_check() - refuse a stop that would lose the data of a deleted file or a damaged log
  * @st: the status of the running node
  * @conf: the configuration for the restart, or NULL if none follows
  * @log: with @conf, the path at which the caller has found the node's log
@@ -498,6 +501,11 @@ static bool finds_snapshot(const struct raft_ioc_status *st, const struct raft_c
 int ctl_deleted_check(const struct raft_ioc_status *st, const struct raft_conf *conf,
 		      const char *log)
 {
+	if (st->state & RAFT_STATUS_LOG_DAMAGED) {
+		ctl_warn("%s: the log is damaged, so a stop may destroy the only copy of some commands.  Save them with raftctl backup %s FILE --local, and stop no node until a backup has succeeded.  Then give the node a new log, or restore that backup if it is the only node",
+			 st->name, st->name);
+		return CTL_FAILED;
+	}
 	if (!(st->state & RAFT_STATUS_LOG_DELETED))
 		return CTL_OK;
 	/* The log and the current snapshot, if there is one, have all the data. */

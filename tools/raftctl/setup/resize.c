@@ -67,6 +67,9 @@ static int log_check(struct resize *r, bool *resized)
 		return refuse(r, "has another hard link, which would keep the old log: remove it");
 	if (r->ran && !ctl_place_is_in_use(&r->snap.st, r->log))
 		return refuse(r, "is not the log of the running node: name that with --log");
+	/* The scan below would fail too, but without the advice to keep the nodes running. */
+	if (r->ran && r->snap.st.state & RAFT_STATUS_LOG_DAMAGED)
+		return ctl_deleted_check(&r->snap.st, &r->conf, r->log);
 	fd = open(r->log, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return setup_error(r->log, errno);
