@@ -193,6 +193,17 @@ part() {
 	dd if=/dev/zero of="/dev/mapper/$1" bs=1M count="$3" status=none oflag=direct
 }
 
+# mounted TYPE MIB [OPTION...]: mounts a new file system at /mnt/tfs, and points RAFT_LOG there.
+mounted() {
+	modprobe -q "$1" || lacking um "$1"
+	type -P "mkfs.$1" || lacking installed "mkfs.$1"
+	part fs 0 "$2"
+	"mkfs.$1" -q "${@:3}" /dev/mapper/fs
+	mkdir -p /mnt/tfs
+	mount -t "$1" /dev/mapper/fs /mnt/tfs
+	RAFT_LOG=/mnt/tfs/log
+}
+
 # offset_in TEXT FILE: prints the byte offset of the first match.
 offset_in() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
 spoil() { printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }

@@ -9,7 +9,7 @@
 
 # The step "sanitizers" runs these cases, in which stops, unloads or kills race with other work.
 SANITIZED_CASES=(t_stress t_netns_gone t_rmmod_load t_down_wakes t_sigkill t_failover t_snap_take t_device_race
-	t_lost_snapshot_evicts t_rollback t_snapshot_deleted_stop)
+	t_lost_snapshot_evicts t_rollback t_snapshot_deleted_stop t_scrub_races)
 
 # by_tier QUICK FULL [LONG]: prints the argument for the current test tier. LONG defaults to FULL.
 by_tier() { case $TIER in quick) echo "$1" ;; full) echo "$2" ;; long) echo "${3-$2}" ;; esac; }
@@ -30,6 +30,7 @@ parts_of() {
 	*:tool-mutants) find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//' | sort ;;
 	*:targets) echo install packages develop ;;
 	*:first-run) by_tier foreign foreign 'foreign bare busybox' ;;
+	*:housekeeping) echo scrub flood newest ;;
 	*:poweroff) echo ext4 xfs ;;
 	*:keepalived) echo switch_over gateway ;;
 	*:containers) echo service podman ;;
@@ -63,6 +64,7 @@ case_files_of() {
 	case $1 in
 	cases-*) if [[ $2 == */* ]]; then echo "tests/module/cases/$2.sh"; else printf '%s\n' "tests/module/cases/$2"/*.sh; fi ;;
 	idle-ext4) echo tests/module/cases/diagnosis/read_only.sh ;;
+	housekeeping) echo tests/module/cases/storage/housekeeping.sh ;;
 	old-tests) printf '%s\n' tests/module/cases/*/*.sh ;;
 	sanitizers) printf '%s\n' "${SANITIZED_CASES[@]}" | files_of_cases ;;
 	tool-mutants) mutants_of "$2" | grep -owE 't_\w+' | files_of_cases ;;

@@ -242,6 +242,7 @@ run_load() {
 	sick-*) beside_sick_node "${1#*-}" "${@:2}" ;;
 	shared-alone) writers 1 ;;
 	shared-bulk-log | shared-bulk-backup) beside_raftctl "${1##*-}" ;;
+	shared-bulk-scrubs) beside_scrubs ;;
 	shared-bulk-snapshot*) beside_command 16 large_snapshot "$RAFT_TOOLS/bench-snapshot" ;;
 	shared-bulk-python*) beside_command 16 large_snapshot tools/bench/snapshot.py ;;
 	shared-bulk*) beside_bulk_writer ;;

@@ -96,3 +96,36 @@ beside_raftctl() {
 			beside_command 4 ctl "$leader" backup g "/lab/$leader/backup"
 	fi
 }
+
+all_terms() { cat "$RAFT_SYSFS"/[123]/class/raft/*/term; }
+sectors_read() { awk '{ print $3 }' "/sys/block/model$leader/stat"; }
+stays_quick() { # stays_quick SECONDS: the leader's disk never counts as slow, a state that lasts 10 s.
+	local seconds
+	for ((seconds = 0; seconds < $1; seconds += 10)); do
+		nap 10
+		ctl "$leader" metrics | grep '^raft_disk_stays_slow{group="g".* 0$' >/dev/null || { say "SLOW DISK"; return 1; }
+	done
+}
+
+# Each of 50 groups has a full log, and so reads 4 MiB within five minutes, from disks of 20 MB/s.
+beside_scrubs() {
+	local names=(full{1..50}) name i terms sectors result LOAD_LIMIT=400
+	disks 0 0 0
+	for name in "${names[@]}"; do
+		RAFT_LOG=/lab/%n/$name.log raft_conf "$name" 3 -s 5M Memory=64K
+		raft_up "$name" 1 2 3 || return
+	done
+	for name in "${names[@]}"; do
+		i=$(raft_wait_leader "$name" 1 2 3) &&
+			ns "$i" "$RAFT_TOOLS/raft-bench" propose -g "$name" -s 30K -n 145 >/dev/null || return
+	done
+	nap 2
+	sync
+	disks "$durable" 0 20
+	terms=$(all_terms) sectors=$(sectors_read)
+	result=$(beside_command 320 stays_quick 320) || return
+	[ "$(all_terms)" = "$terms" ] || { say "a group has had an election"; return 1; }
+	(($(sectors_read) - sectors >= 50 * 8192)) || { say "some scrubs have not run"; return 1; }
+	for i in 1 2 3; do for name in "${names[@]}"; do ctl $i down "$name" --no-transfer || return; done; done
+	echo "$result"
+}

@@ -196,6 +196,7 @@ LOADS = {
     "shared-bulk-realtime": elections("a bulk writer, with realtime_io"),
     "shared-bulk-log": elections("a new log"),
     "shared-bulk-backup": elections("a backup"),
+    "shared-bulk-scrubs": elections("the scrubs of 50 groups"),
     "shared-bulk-snapshot": elections("libraftko's snapshot"),
     "shared-bulk-snapshot-unthrottled": elections("libraftko's snapshot, unthrottled"),
     "shared-bulk-python-unthrottled": elections("a snapshot in Python, unthrottled"),

@@ -4,18 +4,6 @@
 # and btrfs.
 # machine: vm
 
-# mounted TYPE MIB [OPTION...]: mounts a new file system at /mnt/tfs, and points RAFT_LOG there.
-mounted() {
-	modprobe -q "$1" || lacking um "$1"
-	type -P "mkfs.$1" || lacking installed "mkfs.$1"
-	part fs 0 "$2"
-	"mkfs.$1" -q "${@:3}" /dev/mapper/fs
-	mkdir -p /mnt/tfs
-	mount -t "$1" /dev/mapper/fs /mnt/tfs
-	# shellcheck disable=SC2034 # raft_conf uses it
-	RAFT_LOG=/mnt/tfs/log
-}
-
 # A start and a stop must update the log's mtime, or rsync would skip the file in a backup. rsync
 # compares only the size, which is fixed, and the mtime in whole seconds.
 t_log_times() {
