@@ -976,6 +976,32 @@ t_reserve() {
 }
 t "a full mixed group changes leaders, readmits, removes, reads, backs up and resizes" t_reserve
 
+# On slow disks, today's leader asks for receipts. A released follower answers them as heartbeats.
+t_bursts() {
+	local i term round RAFT_LOG=/dev/mapper/slow%n
+	for i in 1 2 3; do
+		installed $i "$([ $i = 1 ] && echo today || echo released)"
+		programs $i today
+		truncate -s 16M "$TMP/disk$i"
+		dmsetup create slow$i --table "0 32768 delay $(losetup --find --show "$TMP/disk$i") 0 10"
+		ns $i tc qdisc add dev eth0 root netem delay 500us limit 10000
+	done
+	raft_conf g 3 -s 16M
+	raft_up g 1 2 3
+	for i in 1 2; do
+		until_true ctl 1 transfer g $i
+		term=$(raft_get g $i term)
+		for round in 1 2 3; do
+			seq -f "$i-$round-%032000g" 32 | tee -a "$TMP/sent" | propose g $i -q --batch 32
+			sleep 2
+		done
+		is "$(raft_get g $i role) $(raft_get g $i term)" "leader $term" "node $i after its bursts"
+	done
+	same_logs g 1 2 3
+	cmp "$TMP/sent" "$TMP/log"
+}
+t "a mixed group on slow disks carries bursts, under today's leader and under a released one" t_bursts
+
 t_full_leader() {
 	installed 1 released
 	installed 2 today

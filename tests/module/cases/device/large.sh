@@ -57,6 +57,27 @@ t_slow_line() {
 }
 t "on a slow line entries are sent once" t_slow_line
 
+# A request for a receipt that overtook its entries would be answered too early, and free nothing.
+t_receipts() {
+	local i last
+	RAFT_ET=5s cluster g 3 -s 8M
+	modprobe -a sch_tbf sch_prio 2>/dev/null || :
+	for i in 1 2 3; do
+		ns $i tc qdisc add dev eth0 root handle 1: tbf rate 1gbit burst 4k limit 32mb
+		ns $i tc qdisc add dev eth0 parent 1:1 prio
+	done
+	for i in $(others 3 "$leader"); do echo 'stall 500000000' >"$(hooks "$i")"; done
+	large "$leader" propose g slow 1 4096
+	last=$(raft_get g "$leader" last)
+	for i in $(others 3 "$leader"); do echo 'stall 0' >"$(hooks "$i")"; done
+	seq -f %030000g 40 | propose g "$leader" -q --batch 40 --timeout 60s &
+	for i in $(others 3 "$leader"); do RAFT_PATIENCE=3 until_true at_least "$i" last $((last + 40)); done
+	is "$(raft_get g "$leader" commit)" "$last" "the commit index while the followers' disks hang"
+	for i in $(others 3 "$leader"); do echo disk-ok >"$(hooks "$i")"; done
+	wait $!
+}
+t "a burst of many windows reaches the followers during one disk write, and commits after it" t_receipts
+
 # Heartbeats must be interleaved with the fragments of large messages.
 t_large_heartbeat() {
 	local term
