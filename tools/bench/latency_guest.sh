@@ -231,6 +231,7 @@ run_load() {
 	snapshots) during_snapshots ;;
 	slow-disks) client_on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
 	catch-up) catch_up 6144 at_random "$leader" propose -n 1000 ;;
+	lagging-catch-up) catch_up 3072 : ;;
 	disk-catch-up) compact && catch_up 24576 : ;;
 	restart) ctl $follower down g && timed raft_up g $follower ;;
 	create | join | restart-half-full | resize) lifecycle "$1" ;;
@@ -270,17 +271,19 @@ measure() {
 	local result before=$leader durable=$durable iops=$iops mb_per_s=$mb_per_s scheduler=none
 	[ "$1" != slow-disks ] || durable=10000
 	[[ $1 != slow-followers-* ]] || durable=8000
+	[[ $1 != *lagging* ]] || durable=10000
 	local round_trip=$round_trip far_trip=$far_trip jitter=$jitter sigma=$sigma
 	# With this median and spread, a durable write still takes 1 ms on average.
 	[[ $1 != @(jitter-*|kubernetes) ]] || jitter=20 sigma=775 durable=741
 	[ "$1" != kubernetes ] || far_trip=2000
 	[[ $1 != @(distant|blocks-*) ]] || round_trip=$(own_trip "$1") durable=100 iops=0
-	[[ $1 != @(bulk-*|*-fast) ]] || iops=16000 mb_per_s=1000
+	[[ $1 != @(bulk-*|*-fast|*lagging*) ]] || iops=16000 mb_per_s=1000
 	[[ $1 != shared-* ]] || scheduler=mq-deadline durable=1000 mb_per_s=125
 	say "$network $system $*"
 	io_scheduler $scheduler || die "cannot select the I/O scheduler $scheduler"
 	writeback_throttling "$1" || die "the kernel has no writeback throttling"
 	disks $durable $iops $mb_per_s
+	[[ $1 != *lagging* ]] || write_time "$leader" 1000
 	[[ $1 != @($UNEVEN) ]] || uneven_links || die "cannot set up the links"
 	nap 0.2
 	if [ "$system" = ko ]; then result=$(with_log_bytes run_load "$@"); else result=$(run_load "$@"); fi || result=''

@@ -17,7 +17,7 @@ OTHER_LOADS = ("writers-1", "follower-writer", "random", "read", "follower-read"
                "kubernetes", "writers-32", "zeroed")
 # These stand for all rows about leases, which differ only by their round trips.
 LEASE_ROWS = (Row(NETWORK, "api", "keep-alive"), Row(NETWORK, "api", "time-to-live"))
-RENEWALS = ("renewals-10", "renewals-1000")
+RENEWALS = ("renewals-1", "renewals-10", "renewals-1000")
 YEAR_SECONDS = 365 * 86400
 
 
@@ -62,7 +62,7 @@ def renewals(record: Results) -> str:
     for load in RENEWALS:
         figures = recorded(record, "api", load)
         rows.append([LOADS[load].title, f"{figures.flushes_per_s}",
-                     f"{(figures.disk_bytes_per_s or 0) * YEAR_SECONDS / 1e12:.1f}"])
+                     f"{(figures.disk_bytes_per_s or 0) * YEAR_SECONDS / 1e12:.2f}"])
     return table(["On each node of raft-etcd", "Disk flushes per second", "TB per year"], rows)
 
 
