@@ -173,7 +173,8 @@ LOADS = {
     "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ETCD_API, "p99_ms"),
     "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ETCD_API),
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
-    "lagging-catch-up": only_on("cloud", "catch-up of 13 MB to a 10 ms disk", 150, ("ko",)),
+    # This goal, and that of the burst with 10 ms followers, is half of version 0.9's figure.
+    "lagging-catch-up": only_on("cloud", "catch-up of 13 MB to a 10 ms disk", 290, ("ko",)),
     "disk-catch-up": only_on("cloud", "catch-up of 100 MB from disk", 85, ("ko",), "mb_per_s"),
     "restart": only_on("cloud", "restart with an empty log of 256 MiB", None, ("ko",)),
     "zeroed": only_on("cloud", "32 writers on zeroed files", None, ALL),
