@@ -133,7 +133,7 @@ t_xfs_flood() {
 	mkfs.xfs -q /dev/nullb0
 	mkdir -p /mnt/tfs
 	mount /dev/nullb0 /mnt/tfs
-	RAFT_LOG=/mnt/tfs/%n.log cluster g 3 -s 8M
+	RAFT_ET=100ms RAFT_LOG=/mnt/tfs/%n.log cluster g 3 -s 8M
 	term=$(raft_get g "$leader" term)
 	nsenter "--net=/run/netns/n$leader" "$RAFT_TOOLS/raft-bench" propose -g g -s 100 -r 50 -T 600 >/dev/null &
 	python3 -S - <<-'PYTHON'
