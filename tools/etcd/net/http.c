@@ -315,6 +315,9 @@ void http_serve(struct stream *s, const struct http_head *h, struct bytes body)
 		stream_refuse(s, 403, "the request is for another host: name it in --advertise");
 	else if (is_call)
 		gateway_serve(s, h, path, body);
+	/* HAProxy's default check. As in etcd, it says nothing about the node's health. */
+	else if (h->is_options && bytes_are(path, "/"))
+		http_respond(s, 200, bytes_of(""));
 	else if (!service.serve_page(s, path, query))
 		http_respond(s, 404, bytes_of("404 page not found\n"));
 }
@@ -393,6 +396,7 @@ static int on_head(parser_t *p)
 	header_finish(r);
 	r->has_head = true;
 	r->head.is_post = p->method == HTTP_POST;
+	r->head.is_options = p->method == HTTP_OPTIONS;
 	r->is_last |= !p->http_minor || !parser_keeps_alive(p) || c->over_limit;
 	if (p->http_major != 1)
 		return refuse(c, 400, "malformed HTTP request: unsupported version");
