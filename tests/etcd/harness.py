@@ -114,20 +114,26 @@ def theirs(program, port, directory):
 
 
 @contextlib.contextmanager
-def running(program, command):
-    """Runs the server of ours() or theirs(), and yields its port."""
+def serving(program, command):
+    """Runs the server of ours() or theirs(), and yields its port and its process id."""
     port = free_port()
     with tempfile.TemporaryDirectory() as directory, open(f"{directory}/log", "w+") as log:
         server = subprocess.Popen(command(program, port, f"{directory}/data"),
                                   stdout=log, stderr=log)
         try:
             wait_for(lambda: Client("127.0.0.1", port).request("/health", method="GET")[0] == 200)
-            yield port
+            yield port, server.pid
         finally:
             server.terminate()
             if server.wait() not in (0, -signal.SIGTERM):
                 log.seek(0)
                 sys.stdout.write("".join(f"# {line}" for line in log.readlines()[-40:]))
+
+
+@contextlib.contextmanager
+def running(program, command):
+    with serving(program, command) as (port, _):
+        yield port
 
 
 def etcdctl(endpoint, *words):

@@ -261,6 +261,36 @@ def turns():
                    "canceled calls give up their turns")
 
 
+def busy_watch():
+    """A watch with many short responses shares the connection's window with a large list."""
+    with Group(sys.argv[1], 1) as group:
+        node = single_node(group)
+        node.send("KV/Put", key=b"large", value=bytes(1000000))
+        lease = node.send("Lease/LeaseGrant", TTL=9000).ID
+        with Connection(node, window=1) as connection:
+            connection.set_windows(WIDE_OPEN)
+            renewals = connection.open_stream("Lease/LeaseKeepAlive")
+            watch = connection.open_stream("Watch/Watch")
+            for _ in range(50):
+                watch.say("WatchRequest", create_request={"key": b"busy"})
+            large = connection.range(key=b"large")
+            for _ in range(100):
+                node.send("KV/Put", key=b"busy", value=bytes(100))
+            renewals.say("LeaseKeepAliveRequest", ID=lease)
+            renewals.begin()
+            connection.round_trip()
+            connection.widen(2 * 16384 + 100)
+            connection.round_trip()
+            expect(bool(renewals.data), True, "a renewal waits for one turn of each other call")
+            watch.data.clear()
+            large.data.clear()
+            for _ in range(10):
+                connection.widen(2 * 16384)
+                connection.round_trip()
+            expect(len(watch.data) > 0.7 * len(large.data) > 0, True,
+                   "a watch's short messages get about as much of the window as a list")
+
+
 def admitted_reads():
     with Group(sys.argv[1], 1) as group:
         node = single_node(group)
@@ -530,8 +560,8 @@ def is_listening(client):
         return not probe.connect_ex(client.address)
 
 
-for case in (interleaving, turns, admitted_reads, limits, long_lists, shared_pages, half_read,
-             paused_lists):
+for case in (interleaving, turns, busy_watch, admitted_reads, limits, long_lists, shared_pages,
+             half_read, paused_lists):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()
 finish()

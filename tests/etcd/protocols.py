@@ -9,14 +9,16 @@ import sys
 import time
 
 from client import Client, b64
-from harness import END_STREAM, GOAWAY, PING, Http2, Server, expect, expect_in, finish, frame
-from harness import running, theirs
+from grpc_client import messages
+from harness import DATA, END_STREAM, GOAWAY, PING, WINDOW_UPDATE, Http2, Server, expect, expect_in
+from harness import finish, frame, grpc_message, running, theirs
 
 PUT = '{"key":"YQ==","value":"MQ=="}'
 HEAD = "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 CHUNKED = f"{HEAD}Transfer-Encoding: chunked\r\n\r\n"
 CHUNKS = f"5;x=y\r\n{PUT[:5]}\r\n{len(PUT) - 5:x}\r\n{PUT[5:]}\r\n0\r\n"
 RANGE_A = b"\x0a\x01a"
+MESSAGES = messages()
 
 
 def put(headers=""):
@@ -45,6 +47,7 @@ def http1(client, server):
                            put().replace("/v3", "http://localhost/v3")), ("lines that end in LF",
                                                                           put().replace("\r", "")),
                           ("an offer to upgrade", put("Connection: Upgrade\r\nUpgrade: h2c\r\n")),
+                          ("HAProxy's default check", "OPTIONS / HTTP/1.0\r\n\r\n"),
                           ("a probe by any host name",
                            "GET /health?serializable=true HTTP/1.0\r\nHost: etcd.example\r\n\r\n")):
         expect(exchange(client, *pieces)[9:12], "200", f"{server} accepts {name}")
@@ -115,6 +118,76 @@ def http2(client, server):
                    f"{server} honours grpc-timeout {timeout}")
 
 
+def open_stream(client, method, kind, *requests):
+    """Sends the requests together, so that the responses are ready together."""
+    connection = Http2(client.address)
+    connection.sendall(connection.begin(method) + b"".join(
+        frame(DATA, 0, connection.stream, grpc_message(MESSAGES[kind](**r).SerializeToString()))
+        for r in requests))
+    return connection
+
+
+def is_one_message(payload):
+    return len(payload) == 5 + int.from_bytes(payload[1:5], "big")
+
+
+def frames(client, server):
+    """Erlang's client decodes only one message of each frame."""
+    revision = int(client.call("kv/put", key=b64("framed"))["header"]["revision"])
+    lease = int(client.call("lease/grant", TTL=600)["ID"])
+    watch = {"create_request": {"key": b"framed", "start_revision": revision}}
+    for name, *stream in (
+            ("a watch's confirmation and its past event", "Watch/Watch", "WatchRequest", watch),
+            ("two renewals", "Lease/LeaseKeepAlive", "LeaseKeepAliveRequest", *[{"ID": lease}] * 2)):
+        with open_stream(client, *stream) as connection:
+            expect(all(is_one_message(connection.next(DATA)) for _ in range(2)), True,
+                   f"{server} sends {name} in two frames")
+
+
+def put_together(client, keys):
+    with Http2(client.address) as connection:
+        connection.sendall(frame(WINDOW_UPDATE, 0, 0, (1 << 20).to_bytes(4, "big")) + b"".join(
+            connection.call("KV/Put", MESSAGES["PutRequest"](key=key).SerializeToString())
+            for key in keys))
+        for _ in keys:
+            connection.response()
+
+
+def event_counts(next_events, total):
+    """The number of events in each response, until there are so many."""
+    counts = []
+    while sum(counts) < total:
+        counts.append(len(next_events()))
+    return counts
+
+
+def live_watches(client, server):
+    """Many clients read only the first event of a response."""
+    def json_events():
+        return watch.next()["result"]["events"]
+
+    def grpc_events():
+        return MESSAGES["WatchResponse"].FromString(connection.next(DATA)[5:]).events
+
+    watch = client.watch(key=b64("live"))
+    first = int(watch.next()["result"]["header"]["revision"]) + 1
+    with open_stream(client, "Watch/Watch", "WatchRequest",
+                     {"create_request": {"key": b"live"}}) as connection:
+        grpc_events()
+        for name, keys in (("60 puts", [b"live"] * 60),
+                           ("3 puts among 600 others", ([b"live"] + [b"other"] * 200) * 3)):
+            put_together(client, keys)
+            count = keys.count(b"live")
+            for protocol, events in ("JSON", json_events), ("gRPC", grpc_events):
+                expect(event_counts(events, count), [1] * count,
+                       f"{server} sends a live {protocol} watch a response for each of {name}")
+    watch.close()
+    watch = client.watch(key=b64("live"), start_revision=first)
+    watch.next()
+    expect(event_counts(json_events, 63), [63], f"{server} merges the events of a watch's past")
+    watch.close()
+
+
 def refusals(server):
     large = "x" * 8000000
     expect(
@@ -143,11 +216,11 @@ def refusals(server):
 
 
 with Server(sys.argv[1], "--advertise", "http://one.example:2379,http://two.example") as ours:
-    for part in (http1, gateway, http2):
+    for part in (http1, gateway, http2, frames, live_watches):
         part(ours, "raft-etcd")
     refusals(ours)
 if sys.argv[2:]:
     with running(sys.argv[2], theirs) as port:
-        for part in (http1, gateway, http2):
+        for part in (http1, gateway, http2, frames, live_watches):
             part(Client("127.0.0.1", port), "etcd")
 finish()

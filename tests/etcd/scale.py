@@ -4,7 +4,8 @@
 and keys.  Callgrind counts the daemon's instructions.  Stalls are CPU time of its main process.
 TAP on stdout.
 
-ETCD=PROGRAM scale.py RAFT-ETCD-PLAIN beside_etcd - prints the table of reference/etcd.rst."""
+ETCD=PROGRAM scale.py RAFT-ETCD-PLAIN beside_etcd - prints the table of reference/etcd.rst.
+With many_watches instead, it prints that page's figures for 1,000 watches."""
 
 import contextlib
 import http.client
@@ -18,11 +19,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from client import b64
+from client import Client, b64
 from group import Group
 from grpc_client import GrpcClient
-from harness import SETTINGS, WINDOW_UPDATE, Http2, Threads, eventually, finish, frame, free_port
-from harness import ok, theirs, wait_for
+from harness import DATA, SETTINGS, WINDOW_UPDATE, Http2, Threads, eventually, finish, frame
+from harness import free_port, grpc_message, ok, theirs, wait_for
 
 KEYS = {"key": b64("k"), "range_end": b64("l")}
 OBJECT_BYTES = 3000
@@ -333,8 +334,47 @@ def beside_etcd():
         print(f"# {row:34}", *(f"{column[row]:17,.0f}" for column in columns.values()))
 
 
+def watched_bursts(d, size, watches=1000, puts=300):
+    """Returns the server's CPU time, and the mean time until a burst's puts are answered, in ms."""
+    def work():
+        for _ in range(puts // size):
+            began = time.monotonic()
+            for put in [d.send("KV/Put", key=b"w", value=bytes(64)) for _ in range(size)]:
+                put.result()
+            waits.append(time.monotonic() - began)
+            last, seen, tail = b"last%d" % len(waits), 0, b""
+            d.send("KV/Put", key=b"w", value=last).result()
+            while seen < watches:
+                head = incoming.read(9)
+                payload = incoming.read(int.from_bytes(head[:3], "big"))
+                if head[3] == DATA:
+                    data = tail + payload
+                    seen, tail = seen + data.count(last), data[1 - len(last):]
+
+    waits, window = [], 1 << 30
+    request = d.messages["WatchRequest"](create_request={"key": b"w"}).SerializeToString()
+    with Http2(d.address) as watcher, watcher.makefile("rb", 1 << 20) as incoming:
+        watcher.sendall(frame(SETTINGS, 0, 0, struct.pack(">HI", 4, window))
+                        + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", window))
+                        + watcher.begin("Watch/Watch")
+                        + frame(DATA, 0, 1, grpc_message(request)) * watches)
+        wait_for(lambda: f"mvcc_watcher_total {watches}\n"
+                 in Client(*d.address).request("/metrics", method="GET")[1])
+        return d.total_cpu_ms(work), 1000 * sum(waits) / len(waits)
+
+
+def many_watches():
+    for size in 10, 100:
+        for name, server in ("raft-etcd", daemon), ("etcd", etcd):
+            with server() as d:
+                cpu, wait = watched_bursts(d, size)
+            print(f"# bursts of {size}, {name}: {cpu} ms of CPU time, {wait:.1f} ms for a burst")
+
+
 if "beside_etcd" in sys.argv[2:]:
     beside_etcd()
+if "many_watches" in sys.argv[2:]:
+    many_watches()
 for case in (idle_clients, paging, leases, million_keys, lists):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()

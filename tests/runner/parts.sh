@@ -36,7 +36,7 @@ parts_of() {
 	*:containers) echo service podman ;;
 	*:server) echo packages image install upgrade kernel source ;;
 	*:ports) echo gcc15 clang musl python39 ;;
-	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp nghttp2 "$(by_tier '' '' 'patroni_moving patroni_slip')" ;;
+	*:etcd-nodes) echo kubernetes nodes_admin nodes_import size patroni llhttp nghttp2 erlang "$(by_tier '' '' 'patroni_moving patroni_slip')" ;;
 	*:etcd-clients) echo etcd3gw tooz vip-manager ;;
 	*:lab) echo um vm vde 6.12 "$(by_tier '' '' debug)" ;;
 	quick:cases-sim) tests/module/plan.py files quick sim | cut -d/ -f1 | uniq ;;
