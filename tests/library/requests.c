@@ -56,6 +56,7 @@ static void timeouts_tell_whether_a_command_may_be_applied(void)
 	CHECK(is(raftko_call(r, "1", 1, BRIEF), RAFTKO_NOT_DONE, -ENOSPC));
 	inject(1, RAFTKO_TEST_CUT);
 	CHECK(is(raftko_call(r, "2", 1, BRIEF), RAFTKO_NOT_DONE, -ENOLINK) && !nodes[1].leader);
+	CHECK(!strcmp(raftko_why(r), "the request had no effect: no leader is known"));
 	inject(1, RAFTKO_TEST_HEAL);
 	inject(1, RAFTKO_TEST_DEAF);
 	CHECK(is(raftko_call(r, "4", 1, BRIEF), RAFTKO_UNKNOWN, -ETIMEDOUT));
@@ -211,6 +212,8 @@ static void misuse_is_refused(void)
 	CHECK(!raftko_barrier(r, newer) && raftko_barrier(r, newer + 1) == -EINVAL);
 	newer[1].size = 1;
 	CHECK(raftko_barrier(r, newer) == -E2BIG);
+	CHECK(raftko_barrier(r, REQUEST(.history = 1)) == -E2BIG);
+	CHECK(strstr(raftko_why(r), "only to a session"));
 	CHECK(!raftko_barrier(r, REQUEST(nest, r)) && !settle(r) && nodes[1].sum == 2);
 	machine.snapshot_dir = "/nonexistent";
 	CHECK(is_refused(machine, "/nonexistent"));

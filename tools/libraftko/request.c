@@ -70,9 +70,8 @@ inline int rko_request_options(struct raftko *r, struct raftko_request *to,
 	else
 		error = rko_copy_sized(to, sizeof(*to), from, offsetof(typeof(*to), flags));
 	to->size = sizeof(*to);
-	/* The history field only applies to a session.  Reject it if no session is given. */
 	if (!error && to->history && !to->session)
-		error = -E2BIG;
+		return rko_refuse(r, -E2BIG, "a request's history applies only to a session");
 	if (error || to->flags & ~(uint64_t)KNOWN_FLAGS)
 		return rko_refuse(r, error ?: -EINVAL,
 				  "struct raftko_request has a wrong size, or an unknown field or flag");
@@ -170,6 +169,45 @@ void rko_request_move(struct raftko *r, struct rko_request *q, int stage)
 	TAILQ_INSERT_TAIL(&r->requests[stage], q, link);
 }
 
+/* The cause of a reply's error, for the errnos whose strerror() would mislead. */
+static const char *cause_of(const struct raftko_reply *reply)
+{
+	bool applied = reply->outcome == RAFTKO_DONE_NO_RESULT;
+
+	switch (-reply->error) {
+	case ENODATA:
+		return "neither this replica nor the kernel has the result";
+	case EMSGSIZE:
+		return applied ? "the result exceeds 1 MiB" : "the command does not fit in the log";
+	case ETIMEDOUT:
+		return applied ? "the replica on this node gave no result in time" : "timed out";
+	case ENOLINK:
+		return "no leader is known";
+	case ENOSPC:
+		return "the log is full";
+	case EAGAIN:
+		return "too many commands wait for their commit";
+	case ENOTCONN:
+		return "this node is not a member";
+	case EKEYEXPIRED:
+		return "the session is closed, or has applied a command with a higher number";
+	case EEXIST:
+		return "the session has another command with this number";
+	case ESTALE:
+		return "the group has another history, as after a restore";
+	}
+	return strerror(-reply->error);
+}
+
+static void explain(struct raftko *r, const struct raftko_reply *reply)
+{
+	const char *outcome = reply->outcome == RAFTKO_NOT_DONE ? "the request had no effect" :
+			      reply->outcome == RAFTKO_UNKNOWN ? "the outcome is unknown" :
+			      "the command was applied";
+
+	rko_refuse(r, reply->error, "%s: %s", outcome, cause_of(reply));
+}
+
 /*
  * Finish a request, and run its done callback.  The callback may add requests but cannot remove
  * any, so it is safe to call this function while walking a request list.
@@ -182,6 +220,8 @@ void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_repl
 		reply = (struct raftko_reply){ RAFTKO_DONE_NO_RESULT, -EMSGSIZE, reply.index };
 	if (!reply.result)
 		reply.result = "";
+	if (reply.error)
+		explain(r, &reply);
 	if (q->options.done)
 		q->options.done(q->options.arg, &reply);
 	request_free(r, q);

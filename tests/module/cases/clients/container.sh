@@ -137,6 +137,18 @@ t_container_read_only() {
 }
 t "on a read-only root, snapshots and backups use /dev/shm, but only as the last choice" t_container_read_only 1
 
+# A clean-up of /var/tmp does this to a unit with PrivateTmp=yes.
+t_container_deleted_tmp() {
+	host_up a
+	mkdir "$TMP/private"
+	unshare --mount sh -ec "mount --bind $TMP/private /var/tmp; exec env -u TMPDIR $RAFT_TOOLS/example-total a" &
+	until_true host_ctl propose -g a --result 1
+	rmdir "$TMP/private"
+	for _ in {1..20}; do until_true host_ctl propose -q -g a "$(printf %60000s x)"; done
+	kill $!
+}
+t "snapshots continue after the temporary folder was deleted" t_container_deleted_tmp 1
+
 worker_inside() { RAFT_TOOLS=$TOP/examples confined /dev/raft worker.py "$TMP/worker" w a; }
 handled() {
 	/usr/bin/python3 -c 'import sqlite3, sys
