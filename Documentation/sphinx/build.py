@@ -68,7 +68,7 @@ def add_linked_files(source: Path) -> None:
     for page in DOCS.rglob("*.rst"):
         for link in re.findall(r"<([^<>\s#:]+)>`_", page.read_text(encoding="utf-8")):
             path = (page.parent / link).resolve()
-            if path.suffix in (".rst", ".svg") or not path.is_file():
+            if path.suffix in (".rst", ".svg") or path.suffix[1:].isdigit() or not path.is_file():
                 continue
             name = path.relative_to(TOP)
             language = {".c": "c", ".h": "c", ".py": "python"}.get(path.suffix, "none")

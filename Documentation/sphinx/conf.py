@@ -30,13 +30,15 @@ html_use_index = False
 
 
 def translate_links(app: Any, tree: Any) -> None:
-    """Points links to pages and source files at their HTML versions."""
+    """Points links to pages, man pages and source files at their HTML versions."""
     page = app.env.docname
     for link in tree.findall(nodes.reference):
         path, mark, anchor = link.get("refuri", "").partition("#")
         if not path or ":" in path or path.endswith(".svg"):
             continue
-        if not path.endswith(".rst"):
+        if re.search(r"\.[1-8]$", path):
+            path = "../" * page.count("/") + f"man/{posixpath.basename(path)}"
+        elif not path.endswith(".rst"):
             path = posixpath.normpath(f"Documentation/{page}/../{path}")
             path = "../" * page.count("/") + f"source/{path}"
         link["refuri"] = f"{path.removesuffix('.rst')}.html{mark}{anchor}"
