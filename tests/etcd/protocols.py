@@ -134,11 +134,11 @@ def is_one_message(payload):
 def frames(client, server):
     """Erlang's client decodes only one message of each frame."""
     revision = int(client.call("kv/put", key=b64("framed"))["header"]["revision"])
-    lease = int(client.call("lease/grant", TTL=600)["ID"])
+    renewal = {"ID": int(client.call("lease/grant", TTL=600)["ID"])}
     watch = {"create_request": {"key": b"framed", "start_revision": revision}}
     for name, *stream in (
             ("a watch's confirmation and its past event", "Watch/Watch", "WatchRequest", watch),
-            ("two renewals", "Lease/LeaseKeepAlive", "LeaseKeepAliveRequest", *[{"ID": lease}] * 2)):
+            ("two renewals", "Lease/LeaseKeepAlive", "LeaseKeepAliveRequest", renewal, renewal)):
         with open_stream(client, *stream) as connection:
             expect(all(is_one_message(connection.next(DATA)) for _ in range(2)), True,
                    f"{server} sends {name} in two frames")

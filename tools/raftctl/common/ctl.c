@@ -306,7 +306,7 @@ int ctl_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 		if (timeout_ms == RAFT_WAIT_FOREVER)
 			continue;
 		spent = (raft_clock_ns() - start) / RAFT_NS_PER_MS;
-		/* Keep a timeout, because the module answers a call without one with another error. */
+		/* Without a timeout, the module would fail with another error than ETIMEDOUT. */
 		left = spent < timeout_ms ? timeout_ms - spent : !!timeout_ms;
 	}
 }

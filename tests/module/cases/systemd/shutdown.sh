@@ -30,7 +30,7 @@ t_shutdown_all() {
 		grep -oP '``\Ksystemctl[^`]*')
 	slow_program
 	for i in 2 3 1; do at $i "$command"; done
-	! journal 1 -u raft-lead@demo | grep killed || fail "a kill is logged"
+	is "$(matching killed journal 1 -u raft-lead@demo)" "" "the kills in the journal"
 	for i in 1 2 3; do systemd_shutdown $i & jobs+=($!); done
 	all_succeed "${jobs[@]}"
 	story_is 'started stopping clean' || fail "the program's story: $(xargs <"$TMP/story")"
