@@ -107,8 +107,10 @@ UNEVEN = {
     **{f"jitter-{n}": only_on("cloud", f"{n} thinking writer{'s' * (n > 1)} with jitter", None, ALL)
        for n in (1, 2, 8, 32, 128)},
     "bursts-1000-64-4K": only_on("cloud", "64 x 4 KiB each second", 6, ALL, "p99_ms"),
-    "bursts-2000-32-32K-fast": only_on("cloud", "32 x 32 KiB every 2 s, fast disk", 11, ALL,
-                                       "p99_ms"),
+    # The goals are 20 % above libraft's figure, and just below etcd's.
+    "bursts-2000-32-32K-fast": dataclasses.replace(
+        only_on("cloud", "32 x 32 KiB every 2 s, fast disk", 7.2, ALL, "p99_ms"),
+        goals={"cloud api": 8.5}),
     "bursts-2000-32-32K-lagging": only_on("cloud", "32 x 32 KiB every 2 s, 10 ms followers", 35,
                                           ALL, "p99_ms"),
     "bursts-7000-1-256K": only_on("cloud", "256 KiB every 7 s", 3.5, ALL),
