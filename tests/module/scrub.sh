@@ -9,8 +9,7 @@ has_scrubbed() { [ "$(scrubs "$1")" -ge "$2" ]; }
 more_scrubs() { local i; for i; do until_true has_scrubbed "$i" $(($(scrubs "$i") + 5)); done; }
 no_alarm() { ! klog_has 'no longer holds|is damaged' || fail "the scrub has raised a false alarm"; }
 
-# churn I N: writes N commands of 20 KB. With retention, the log wraps and is compacted, and each
-# compaction makes a snapshot.
+# churn I N: proposes N commands of 20 KB on node I.
 churn() { seq -f %020000g "$2" | propose g "$1" -q --batch 4 --timeout 60s; }
 
 # save_state I...: these nodes take a snapshot of 300 KB.

@@ -95,6 +95,7 @@ t_scrub_guards() {
 	next_step
 	top_says 1 1 'LOG DAMAGED'
 	status_says 1 'stop no node until a backup has succeeded'
+	unhealthy 1 1 'LOG DAMAGED' --may-stop --timeout 1s
 	for command in 'resize g 2M' 'resize g 2M --force' 'renumber g 1=10.77.0.1:7001' 'leave g --force'; do
 		refused 1 'the log is damaged' on_machine 1 "raftctl $command"
 	done
@@ -189,5 +190,17 @@ t "read errors are logged without an alarm, and damage behind them is found" t_s
 t_scrub_busy() { ext4_on linear; scrub_beside_work; }
 t "the scrub raises no alarm beside compaction, truncation, snapshots, a freeze and a stop" t_scrub_busy
 
+t_scrub_retention() {
+	cluster g 1 -s 1M RetainEntries=5
+	hurry 1
+	for _ in {1..8}; do
+		churn 1 20
+		more_scrubs 1
+	done
+	at_least 1 snapshot 100
+	no_alarm
+}
+t "nor beside retention, whose snapshots have no checksum" t_scrub_retention 1
+
 t_scrub_races() { t_scrub_busy; }
-realtime "the same in real time" t_scrub_races
+realtime "the scrub raises no alarm beside that work in real time" t_scrub_races
