@@ -983,7 +983,8 @@ t_bursts() {
 		installed $i "$([ $i = 1 ] && echo today || echo released)"
 		programs $i today
 		truncate -s 16M "$TMP/disk$i"
-		dmsetup create slow$i --table "0 32768 delay $(losetup --find --show "$TMP/disk$i") 0 10"
+		# For a shorter delay, dm-delay polls, which stops simulated time.
+		dmsetup create slow$i --table "0 32768 delay $(losetup --find --show "$TMP/disk$i") 0 50"
 		ns $i tc qdisc add dev eth0 root netem delay 500us limit 10000
 	done
 	raft_conf g 3 -s 16M
