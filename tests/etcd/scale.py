@@ -334,10 +334,10 @@ def beside_etcd():
         print(f"# {row:34}", *(f"{column[row]:17,.0f}" for column in columns.values()))
 
 
-def watched_bursts(d, size, watches=1000, puts=300):
+def watched_bursts(d, size, watches=1000, bursts=30):
     """Returns the server's CPU time, and the mean time until a burst's puts are answered, in ms."""
     def work():
-        for _ in range(puts // size):
+        for _ in range(bursts):
             began = time.monotonic()
             for put in [d.send("KV/Put", key=b"w", value=bytes(64)) for _ in range(size)]:
                 put.result()
