@@ -266,7 +266,7 @@ t_snapshot_unread() {
 	sync -f /mnt/tslots
 	unreadable RAFTSNP
 	raft_up g 1
-	klog_has 'node 1: snapshot file . cannot be read' || fail "the kernel does not say what it cannot read"
+	klog_has 'node 1: snapshot file . cannot be read, and is not used' || fail "the kernel does not say what it cannot read"
 	raft_wait_leader g 1 >/dev/null
 	is "$(raft_get g 1 snapshot)" 0 "the snapshot that it began with"
 	raft_log g 1 >"$TMP/log"
