@@ -30,7 +30,12 @@ run_follower() {
 progress() { count_lines "$TMP/delivered.$1" "^[0-9]+ $1"; }
 
 # The programs are frozen, so that the restored log ends with the backup's last command.
-before_restore() { signal STOP 1 2 3; }
+# The victim is deaf by then, and the restore discards the commands that it has missed.
+before_restore() {
+	signal STOP 1 2 3
+	epoch
+	echo "$epoch $(raft_get "$GROUP" "$victim" commit)" >>"$TMP/heard.$victim"
+}
 after_restore() {
 	local i restored
 	restored=$(ctl 1 read)
@@ -44,6 +49,12 @@ deliveries() {
 		$1 > old && !seen[epoch, $0]++ { print epoch + 0, $0 }' "$TMP/delivered.$1"
 }
 
+# expected I: prints node 1's deliveries, except those that a restore discarded before node I had them.
+expected() {
+	touch "$TMP/heard.$1"
+	awk 'FILENAME == ARGV[1] { commit[$1] = $2; next } !($1 in commit) || $2 <= commit[$1]' "$TMP/heard.$1" "$TMP/all"
+}
+
 judge() {
 	local i
 	finish writer
@@ -53,10 +64,11 @@ judge() {
 	judge_appends "$TMP/applied"
 	# The other nodes deliver the same, but may skip a range of commands at a reported gap.
 	for i in 2 3; do
+		expected $i >"$TMP/expected"
 		deliveries $i | awk 'NR == FNR { all[++n] = $0; next } $0 == "gap" { gap = 1; next }
 			{ at++; while (gap && at <= n && all[at] != $0) at++; gap = 0 }
 			all[at] != $0 { print "it has " $0 " in place of " all[at]; exit 1 }
-			END { exit at != n }' "$TMP/all" - >&2 || fail "node $i has not delivered every command"
+			END { exit at != n }' "$TMP/expected" - >&2 || fail "node $i has not delivered every command"
 	done
 	is "$(cat "$TMP"/delivered.? | count_lines /dev/stdin '^gap')" "$(count_lines "$OUT/faults" compaction)" "reported gaps"
 }
