@@ -113,7 +113,7 @@ commit_at 2026-01-10T09:00:01Z
 versions+=("$(version)")
 ascending() { while [ $# -gt 1 ]; do dpkg --compare-versions "$1" lt "$2"; shift; done; }
 accepts "version.sh: later ones sort later, and above the released ones" \
-	ascending 0.1+20261230.235959 "${versions[@]}"
+	ascending 0.1+20261230.235959 0.9+20270104.235959 "${versions[@]}"
 
 GIT_TEST_ASSUME_DIFFERENT_OWNER=1 accepts "version.sh: root in a user's clone" version
 says "^${versions[0]%+*}\+20260110\.090001\.g"
