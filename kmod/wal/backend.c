@@ -209,7 +209,7 @@ static int file_read(struct raft_wal *wal, u64 pos, void *buf, u32 len)
  * @len: number of bytes, a multiple of 4096 unless the file ends there
  *
  * Context: Process context; sleeps for the disk.
- * Return: 0; -EINVAL or -EOPNOTSUPP if the file system refuses direct I/O; or an I/O error.
+ * Return: 0; -EINVAL or -EOPNOTSUPP if the file is unfit for direct I/O; or an I/O error.
  */
 int raft_file_read_direct(struct file *file, u64 pos, struct raft_wal_area *to, u32 at, u32 len)
 {
@@ -218,13 +218,15 @@ int raft_file_read_direct(struct file *file, u64 pos, struct raft_wal_area *to, 
 	struct kiocb iocb;
 	ssize_t ret;
 
-	if (!(file->f_mode & FMODE_CAN_ODIRECT))
+	/* As for the log, avoid file systems without a block device.  OpenZFS 2.3.0 would crash. */
+	if (!(file->f_mode & FMODE_CAN_ODIRECT) || !raft_file_device(file))
 		return -EINVAL;
 	iov_iter_bvec(&iter, ITER_DEST, to->bvec, DIV_ROUND_UP(end, PAGE_SIZE), end);
 	iov_iter_advance(&iter, at);
 	init_sync_kiocb(&iocb, file);
 	iocb.ki_pos = pos;
 	iocb.ki_flags |= IOCB_DIRECT;
+	iocb.ki_ioprio = to->ioprio ?: iocb.ki_ioprio;
 	/*
 	 * This read holds the inode's lock, for which the log's next write may wait.  On a busy
 	 * disk, mq-deadline delays a request of the idle class for ten seconds.

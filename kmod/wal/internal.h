@@ -324,6 +324,7 @@ struct raft_wal_scrub {
  *
  * @writes: number of writes
  * @bytes: total bytes written
+ * @ioprio: I/O priority of the last write
  * @began: ktime ns when the write under way began, 0 if there is none
  * @last_ns: duration of the last write
  * @max_ns: duration of the slowest write
@@ -390,6 +391,7 @@ struct raft_wal {
 
 	u64 writes;
 	u64 bytes;
+	u16 ioprio;
 	u64 began;
 	u64 last_ns;
 	u64 max_ns;

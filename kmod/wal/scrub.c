@@ -31,6 +31,8 @@ static int scrub_fetch(struct raft_wal_walk *w, u64 pos, u8 *buf, u32 len)
 	/* The page cache then reads just this range, and not its much larger read-ahead. */
 	if (w->wal->backend == &raft_wal_buffered)
 		vfs_fadvise(w->wal->file, pos, len, POSIX_FADV_WILLNEED);
+	/* A write may wait for this read, which must not queue behind other real-time logs. */
+	w->area->ioprio = READ_ONCE(w->wal->ioprio);
 	err = raft_wal_walk_read(w, pos, buf, len);
 	if (!err || err == -ENOMEM)
 		return err;
@@ -72,6 +74,9 @@ static int scrub_head(struct raft_wal *wal, struct raft_disk_bad *bad)
 	spin_unlock(&wal->lock);
 	scrub_walk_init(wal);
 	s->size = i_size_read(wal->host);
+	/* An unplugged disk has no size.  Its content may be intact, so let the read fail. */
+	if (!s->size && S_ISBLK(wal->host->i_mode))
+		s->size = wal->super.data_end;
 	err = raft_disk_check_head(s, &wal->super, generation);
 	*bad = s->bad;
 	scrub_walk_init(wal);

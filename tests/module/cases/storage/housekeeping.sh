@@ -119,6 +119,22 @@ t_btrfs_old_log() {
 }
 t "up warns of a log without checksums on a btrfs mirror, and a resize repairs it" t_btrfs_old_log 1
 
+disk_reads() { awk '{ print $1 }' "/sys/block/$(basename "$(realpath /dev/mapper/fs)")/stat"; }
+
+# The lab has no ZFS, whose direct reads can crash. The module treats it like btrfs.
+t_scrub_cached() {
+	local before
+	mounted btrfs 200
+	cluster g 1 -s 2M
+	save_state 1
+	hurry 1
+	more_scrubs 1
+	before=$(disk_reads)
+	more_scrubs 1
+	is "$(disk_reads)" "$before" "the disk's reads"
+}
+t "on btrfs, the scrub uses the page cache, and lets an idle disk sleep" t_scrub_cached 1
+
 t_scrub_xfs() { mounted xfs 300; scrub_beside_work; }
 long "the scrub raises no false alarm on XFS" t_scrub_xfs
 

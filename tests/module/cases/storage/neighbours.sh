@@ -4,6 +4,9 @@
 # the effect of the writes' class.
 # machine: um
 
+# shellcheck source=tests/module/scrub.sh
+. "$TOP/tests/module/scrub.sh"
+
 log_thread() { pgrep '^raft_wal/'; }
 io_class() { ionice -p "$(log_thread)"; }
 
@@ -28,11 +31,13 @@ t "the log is written in the real-time I/O class only on request" t_io_class 1
 
 REQUESTS=/sys/kernel/tracing/events/block/block_rq_issue
 
-# read_priorities OPTION...: reads the log under ionice, and prints the priorities of the disk's reads.
+read_log() { ns 1 ionice "$@" "$RAFT_TOOLS/raftctl" tail g --no-follow; }
+
+# read_priorities COMMAND...: prints the priorities of the disk's reads during the command.
 read_priorities() {
 	: >/sys/kernel/tracing/trace
 	echo 1 >$REQUESTS/enable
-	ns 1 ionice "$@" "$RAFT_TOOLS/raftctl" tail g --no-follow >/dev/null
+	"$@" >/dev/null
 	echo 0 >$REQUESTS/enable
 	sed -nE 's/.* RS? .* (\w+,[0-9]+,[0-9]+) \[.*/\1/p' /sys/kernel/tracing/trace | sort -u
 }
@@ -43,7 +48,19 @@ t_idle_reader() {
 	RAFT_LOG=/dev/mapper/t1 window_cluster 1
 	window_text old 1000 | propose g 1 -q --batch 50
 	until_true window_moved 1
-	is "$(read_priorities -c 3)" be,0,7 "the reads of an idle-class reader"
-	is "$(read_priorities -c 2 -n 1)" be,0,1 "the reads of a best-effort reader"
+	is "$(read_priorities read_log -c 3)" be,0,7 "the reads of an idle-class reader"
+	is "$(read_priorities read_log -c 2 -n 1)" be,0,1 "the reads of a best-effort reader"
 }
 t "old entries are never read in the idle I/O class, which could hold up a write" t_idle_reader 1
+
+t_scrub_io_class() {
+	grep -q ioprio $REQUESTS/format || lacking vm "I/O priority in the trace"
+	part t1 0 4
+	RAFT_LOG=/dev/mapper/t1 cluster g 1
+	ionice -c 1 -n 2 -p "$(log_thread)"
+	churn 1 10
+	hurry 1
+	more_scrubs 1
+	is "$(read_priorities more_scrubs 1)" rt,0,2 "the reads of the scrub"
+}
+t "the scrub reads in the I/O class of the log's writes, which may wait for it" t_scrub_io_class 1
