@@ -502,8 +502,9 @@ int ctl_deleted_check(const struct raft_ioc_status *st, const struct raft_conf *
 		      const char *log)
 {
 	if (st->state & RAFT_STATUS_LOG_DAMAGED) {
-		ctl_warn("%s: the log is damaged, so a stop may destroy the only copy of some commands.  Save them with raftctl backup %s FILE --local, and stop no node until a backup has succeeded.  Then give the node a new log, or restore that backup if it is the only node",
-			 st->name, st->name);
+		ctl_warn("%s: the log is damaged, so a stop may destroy the only copy of some commands.  Save them with raftctl backup %s FILE --local, and stop no node until a backup has succeeded.  Then run raftctl down %s, and %s",
+			 st->name, st->name, st->name, !conf ? "repeat the command" :
+			 "give the node a new log, or restore that backup if it is the only node");
 		return CTL_FAILED;
 	}
 	if (!(st->state & RAFT_STATUS_LOG_DELETED))

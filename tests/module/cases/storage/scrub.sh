@@ -99,6 +99,7 @@ t_scrub_guards() {
 	for command in 'resize g 2M' 'resize g 2M --force' 'renumber g 1=10.77.0.1:7001' 'leave g --force'; do
 		refused 1 'the log is damaged' on_machine 1 "raftctl $command"
 	done
+	refused 1 'Then run raftctl down g, and repeat the command' on_machine 1 'raftctl leave g --force'
 	on_machine 1 "raftctl backup g $TMP/backup --local && raftctl down g && raftctl leave g --force"
 	on_machine 1 "raftctl restore g $TMP/backup --force"
 	raft_log g 1 >"$TMP/log"
@@ -106,6 +107,27 @@ t_scrub_guards() {
 	passes 1 --strict
 }
 t "only down stops a node with a damaged log, and a backup restores the only node" t_scrub_guards 1
+
+t_scrub_no_backup() {
+	on_machine 1 'raftctl create g --log-size 4M --force' >"$TMP/token"
+	ctl 1 set g Memory=64K
+	lines a 20 | propose g 1 -q
+	ctl 1 backup g "$TMP/good"
+	churn 1 20
+	sleep 5
+	fallocate --punch-hole --offset 192K --length 8K "$TMP/node1/lib/g.log"
+	next_step
+	status_says 1 'if none succeeds, keep all nodes'
+	refused 1 . ctl 1 backup g "$TMP/backup" --local
+	[ ! -e "$TMP/backup" ] || fail "the failed backup has left a file"
+	on_machine 1 "raftctl down g && raftctl leave g --force && raftctl restore g $TMP/good --force"
+	lines b 20 | propose g 1 -q
+	raft_log g 1 >"$TMP/log"
+	once 20 a
+	once 20 b
+	passes 1 --strict
+}
+t "a backup fails if evicted entries are damaged, and an older backup restores" t_scrub_no_backup 1
 
 t_scrub_lacks() {
 	ext4_on linear
@@ -186,6 +208,44 @@ t_scrub_read_errors() {
 	top_says 1 1 'LOG DAMAGED'
 }
 t "read errors are logged without an alarm, and damage behind them is found" t_scrub_read_errors 1
+
+t_scrub_vanished() {
+	truncate -s 4M "$TMP/image"
+	disk=$(losetup --find --show "$TMP/image")
+	RAFT_ET=10s RAFT_LOG=$disk cluster g 1
+	lines a 20 | propose g 1 -q
+	sleep 5
+	truncate -s 0 "$TMP/image"
+	losetup --set-capacity "$disk"
+	next_step
+	next_step
+	klog_gets 'the log cannot be read back'
+	no_alarm
+	unhealthy 1 1 'BAD DISK' --timeout 1s
+	truncate -s 1M "$TMP/image"
+	losetup --set-capacity "$disk"
+	next_step
+	klog_gets 'the log no longer holds what the node wrote'
+}
+t "an unplugged block device is a bad disk, and a shrunken one has a damaged log" t_scrub_vanished 1
+
+t_scrub_hung_snapshot() {
+	ext4_on linear
+	cluster g 1 Snapshots=/mnt/tfs/snap
+	save_state 1
+	sync
+	dmsetup suspend --nolockfs --noflush fs
+	trap 'dmsetup resume fs' EXIT
+	hurry 1
+	sleep 2
+	{ snap 1 --save "$TMP/copy" && touch "$TMP/saved"; } &
+	until_true test -e "$TMP/saved"
+	cmp "$TMP/state" "$TMP/copy"
+	dmsetup resume fs
+	more_scrubs 1
+	no_alarm
+}
+t "a program can read a cached snapshot while a read of the scrub hangs" t_scrub_hung_snapshot 1
 
 t_scrub_busy() { ext4_on linear; scrub_beside_work; }
 t "the scrub raises no alarm beside compaction, truncation, snapshots, a freeze and a stop" t_scrub_busy
