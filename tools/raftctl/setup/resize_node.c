@@ -84,7 +84,14 @@ int resize_node_stop(struct resize *r)
 /* Restart with the running settings, because the file lacks the changes of raftctl set. */
 static void keep_settings(struct resize *r)
 {
+	struct raft_conf timed = { .settings.election_timeout_ms = r->snap.st.election_timeout_ms };
+
 	raft_conf_from_status(&r->current, &r->snap.st);
+	/* The status does not show whether the heartbeat follows the timeout, so go by the file. */
+	raft_conf_defaults(&timed);
+	if (!r->conf.settings.heartbeat_ms &&
+	    r->current.settings.heartbeat_ms == timed.settings.heartbeat_ms)
+		r->current.settings.heartbeat_ms = 0;
 	r->current.settings.flags |= r->conf.settings.flags & RAFT_START_BOOTSTRAP_ALL;
 	r->conf.settings = r->current.settings;
 }

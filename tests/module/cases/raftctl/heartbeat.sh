@@ -45,3 +45,16 @@ t_heartbeat_chosen() {
 	refused 1 'Heartbeat is set to 500ms' ctl 1 set g ElectionTimeout=300ms
 }
 t "a chosen heartbeat stays, even if it equals an earlier default" t_heartbeat_chosen 2
+
+t_heartbeat_resize() {
+	create
+	sync_timers ElectionTimeout=5s
+	on 1 resize g 2M
+	ctl 1 set g ElectionTimeout=300ms
+	beats_every 1 30
+	ctl 1 set g Heartbeat=40ms
+	on 1 resize g 3M
+	ctl 1 set g ElectionTimeout=1s
+	beats_every 1 40
+}
+t "after a resize, the heartbeat still follows the timeout, or stays as chosen" t_heartbeat_resize 1
