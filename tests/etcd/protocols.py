@@ -188,6 +188,35 @@ def live_watches(client, server):
     watch.close()
 
 
+def outlasts_compaction(server, puts):
+    """Whether 100 watches get all of a burst, if their window opens only after a compaction."""
+    def response():
+        while len(data) < 5 or len(data) < 5 + int.from_bytes(data[1:5], "big"):
+            data.extend(connection.next(DATA))
+        end = 5 + int.from_bytes(data[1:5], "big")
+        message = MESSAGES["WatchResponse"].FromString(bytes(data[5:end]))
+        del data[:end]
+        return message
+
+    data, key, events = bytearray(), b"k" * 400, 0
+    with open_stream(server, "Watch/Watch", "WatchRequest",
+                     *[{"create_request": {"key": key}}] * 100) as connection:
+        for _ in range(100):
+            response()
+        put_together(server, [key] * puts)
+        server.call("kv/compaction", revision=server.put("other", "")["header"]["revision"])
+        connection.sendall(b"".join(frame(WINDOW_UPDATE, 0, stream, (1 << 24).to_bytes(4, "big"))
+                                    for stream in (0, connection.stream)))
+        while events < 100 * puts and not (message := response()).canceled:
+            events += len(message.events)
+    return events == 100 * puts
+
+
+def compacted_bursts(server):
+    expect(outlasts_compaction(server, 20), True, "a compaction after a burst cancels no watch")
+    expect(outlasts_compaction(server, 100), False, "... unless its client lags by megabytes")
+
+
 def refusals(server):
     large = "x" * 8000000
     expect(
@@ -218,6 +247,7 @@ def refusals(server):
 with Server(sys.argv[1], "--advertise", "http://one.example:2379,http://two.example") as ours:
     for part in (http1, gateway, http2, frames, live_watches):
         part(ours, "raft-etcd")
+    compacted_bursts(ours)
     refusals(ours)
 if sys.argv[2:]:
     with running(sys.argv[2], theirs) as port:

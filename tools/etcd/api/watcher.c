@@ -36,12 +36,13 @@ struct watcher {
 
 /**
  * struct watch_stream - the watches of a stream
+ * @of_all: in the list of all watch streams
  * @next: in the list of runnable streams
  * @latest_start: no watch has a higher start revision
  * @is_runnable: it has pending watches, and was not found congested
  */
 struct watch_stream {
-	TAILQ_ENTRY(watch_stream) next;
+	TAILQ_ENTRY(watch_stream) of_all, next;
 	struct stream *stream;
 	void *by_id;
 	struct watcher_list idle, pending;
@@ -49,6 +50,7 @@ struct watch_stream {
 	bool is_runnable, progress_requested;
 };
 
+static TAILQ_HEAD(, watch_stream) streams = TAILQ_HEAD_INITIALIZER(streams);
 static TAILQ_HEAD(, watch_stream) runnable = TAILQ_HEAD_INITIALIZER(runnable);
 static struct watcher_list notified = TAILQ_HEAD_INITIALIZER(notified);
 
@@ -228,6 +230,7 @@ void serve_watch(struct call *c)
 		ws->stream = c->stream;
 		TAILQ_INIT(&ws->idle);
 		TAILQ_INIT(&ws->pending);
+		TAILQ_INSERT_TAIL(&streams, ws, of_all);
 		c->stream->ops = &ops;
 		c->stream->state = ws;
 	}
@@ -253,6 +256,7 @@ static void watch_stream_free(struct stream *s)
 	while ((w = TAILQ_FIRST(&ws->idle) ?: TAILQ_FIRST(&ws->pending)))
 		watcher_free(w);
 	set_runnable(ws, false);
+	TAILQ_REMOVE(&streams, ws, of_all);
 	free(ws);
 }
 
@@ -331,23 +335,32 @@ static bool watch_stream_turn(struct stream *s)
 	return ws->by_id;
 }
 
+static void watch_stream_flush(struct watch_stream *ws)
+{
+	bool was_congested = stream_congested(ws->stream);
+	int64_t budget = COST_PER_TURN;
+	struct watcher *w;
+
+	/* A burst can congest the stream of a client that reads promptly, so use the reserve. */
+	while ((w = TAILQ_FIRST(&ws->pending)) && budget > 0 &&
+	       (!was_congested || stream_has_reserve(ws->stream))) {
+		/*
+		 * Do not charge the first event of each response to the budget. A single write may
+		 * have produced an event for every watch.
+		 */
+		budget += RESPONSE_COST + 1;
+		watcher_advance(w, &budget);
+	}
+}
+
 /* Sends pending events before a compaction, which would otherwise cancel their watches. */
 void watches_flush(void)
 {
 	struct watch_stream *ws;
 
-	TAILQ_FOREACH(ws, &runnable, next) {
-		int64_t budget = stream_congested(ws->stream) ? 0 : COST_PER_TURN;
-
-		/*
-		 * Do not charge the first event of each watch to the budget. A single write may
-		 * have produced an event for every watch.
-		 */
-		while (budget > 0 && !TAILQ_EMPTY(&ws->pending)) {
-			budget += RESPONSE_COST + 1;
-			watcher_advance(TAILQ_FIRST(&ws->pending), &budget);
-		}
-	}
+	TAILQ_FOREACH(ws, &streams, of_all)
+		if (!TAILQ_EMPTY(&ws->pending))
+			watch_stream_flush(ws);
 }
 
 bool watches_are_runnable(void)

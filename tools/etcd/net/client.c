@@ -23,6 +23,7 @@
 #define PIPELINED_MAX		(BODY_MAX + 2 * READ_SIZE)
 #define UNARY_MAX		(16 << 20)
 #define STREAMING_MAX		(64 << 20)
+#define RESERVE_MAX		(2 << 20)
 #define OVERFLOW_MAX		(64 << 20)
 #define BUFFERED_MAX		(256 << 20)
 /*
@@ -157,6 +158,15 @@ bool stream_congested(struct stream *s)
 		return false;
 	stream_enqueue(s, &b->blocked);
 	return true;
+}
+
+/*
+ * Whether @s, although congested, may take a response that would otherwise be lost. The limits are
+ * low, so that the reserves of stalled clients block no other call.
+ */
+bool stream_has_reserve(const struct stream *s)
+{
+	return backlog_of(s)->bytes < RESERVE_MAX && server_count.buffered < BUFFERED_MAX / 8;
 }
 
 /* Accounts for a new response, of which @len bytes went into the stream's @body. */
