@@ -119,7 +119,7 @@ t_btrfs_old_log() {
 }
 t "up warns of a log without checksums on a btrfs mirror, and a resize repairs it" t_btrfs_old_log 1
 
-disk_reads() { awk '{ print $1 }' "/sys/block/$(basename "$(realpath /dev/mapper/fs)")/stat"; }
+disk_reads() { awk '{ print $1 }' "/sys/block/$(dmsetup info -c --noheadings -o blkdevname fs)/stat"; }
 
 # The lab has no ZFS, whose direct reads can crash. The module treats it like btrfs.
 t_scrub_cached() {
