@@ -77,7 +77,10 @@ t_link_healthy() {
 	ns "$leader" "$RAFT_TOOLS/raft-bench" propose -g g -t 16 -s 4096 -T 70 &
 	sleep 60
 	no_link_is_blamed "on a saturated uplink"
-	for i in 1 2 3; do passes $i; done
+	passes "$leader"
+	# The followers compete for the uplink. One of them can fall behind, and then fails its read.
+	ctl $follower health g || passes $other
 	wait $!
+	for i in 1 2 3; do passes $i --strict --timeout 60s; done
 }
 t "restarts, a WAN and a saturated uplink are not reported" t_link_healthy
