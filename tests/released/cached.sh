@@ -59,7 +59,8 @@ build_library() {
 }
 
 build_tests() {
-	! grep -q guest-programs tests/module/host.sh || make -j"$(nproc)" VERSION="$commit" guest-programs
+	# The first two versions lack this target, and name their test programs in host.sh.
+	is_before 0.1+20261230 "$version" || make -j"$(nproc)" VERSION="$commit" guest-programs
 	# shellcheck disable=SC2046
 	make_programs raftctl raftdump raftmklog raft-bench $(grep -oP ' build/\K[\w-]+' tests/module/host.sh)
 	mv ./* ../out
