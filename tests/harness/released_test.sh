@@ -14,6 +14,8 @@ accepts "a release is since itself" is_since 0.4 0.4
 accepts "... and since its predecessor" is_since 0.3 0.4
 accepts "... and since the oldest" is_since "${RELEASES[-1]}" 0.4
 rejects "... but not since its successor" '' is_since 0.5 0.4
+accepts "0.10 is since 0.9" is_since 0.9 0.10
+rejects "... and 0.9 is not since 0.10" '' is_since 0.10 0.9
 misspelt() { is_before 0.40 0.4 || :; }
 rejects "a misspelt release ends the script" 'no release is called 0.40' misspelt
 

@@ -5,6 +5,7 @@
 
 # Newest first.
 RELEASE_TABLE=(
+	0.10          c954911e
 	0.9           897be471
 	0.8           cd614396
 	0.7           c4686585
