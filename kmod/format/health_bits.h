@@ -2,7 +2,7 @@
 /*
  * health_bits.h - the bits in which heartbeats and their replies report the members' health.
  *
- * Older versions send 0 for the bits that they do not know, and ignore them. In a set of members,
+ * A node sends 0 for the bits that its version lacks, and ignores them. In a set of members,
  * bit i stands for member i of the configuration, in order of id.
  *
  * raft_msg.fitness, from a follower. A reply with RAFT_MSG_WANTS has no such field.

@@ -33,7 +33,7 @@ sed -i 's|^#include "format/|#include "../format/|' prefixed/kmod/*/*.h
 mapfile -t headers < <(find prefixed | grep -E '/(raft_(core|status|types)|members|config_code)\.h$')
 {
 	echo '#include "prefixed/kmod/core/raft_core.h"'
-	[ ! -d prefixed/kmod/transport ] || echo '#include "prefixed/kmod/transport/window.h"'
+	echo '#include "prefixed/kmod/transport/window.h"'
 	sed -nE 's/^(\t|#define )RELEASED_([A-Z0-9_]+)(,|[ \t]+[^ \t].*|,[ \t].*)$/\2/p' "${headers[@]}" |
 		sed 's/.*/static_assert((u64)RAFT_& == (u64)RELEASED_&, "RAFT_& differs from the released version");/'
 } >released.h

@@ -61,6 +61,9 @@ t_upgrade() {
 	done
 	substitute 'apt install --only-upgrade ./*.deb' install_packages "today's programs replace the last release's, and raft-etcd restarts"
 	substitute 'rmmod raft' unload_module "both modules are loaded, and the machine's unused /dev/raft changes to today's"
+	for i in web store; do
+		at 1 "mkdir -p /var/backups; $(grep -oP '# \Kraftctl backup .*' "$TOP/Documentation/runbooks/upgrade.rst" | sed "s/demo/$i/g")"
+	done
 	ONLINE=1 ORDER=(2 3 1)
 	follow upgrade 'Upgrade the machines'
 	until_true rmmod raft_released

@@ -442,7 +442,7 @@ int raft_ioc_fence_disarm(int fd, uint64_t token)
  * raft_ioc_fence_token() - is the fence armed?
  * @fd: the device, attached
  *
- * Return: its token; 0 if it is not armed, or the module is too old to have one.
+ * Return: its token, or 0 if it is not armed.
  */
 uint64_t raft_ioc_fence_token(int fd)
 {

@@ -73,7 +73,6 @@ static int restore(const char *path, struct create_options opt)
 	b.source.settings.retain_entries = opt.retain_entries;
 	b.source.settings.retain_bytes = opt.retain_bytes;
 	b.source.drops_commands = opt.retain_entries || opt.retain_bytes;
-	restore_sessions_choose(&b.source);
 	backup_sessions_init(&b.sessions, &b.reader);
 	b.source.tables = &b.sessions.tables;
 	b.source.why = b.reader.why;

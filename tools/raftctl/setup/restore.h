@@ -93,7 +93,6 @@ int restore_log(struct restore_source *source, struct log_writer *log, int snaps
 /* restore_group.c */
 int restore_files(struct restore_source *source, const struct create_files *files,
 		  const struct raft_logfile *log);
-void restore_sessions_choose(struct restore_source *source);
 u64 restore_size_needed(const struct restore_source *source);
 int restore_group(struct restore_source *source, struct create_options opt);
 

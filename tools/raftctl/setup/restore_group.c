@@ -43,19 +43,6 @@ u64 restore_size_needed(const struct restore_source *source)
 			       &source->settings);
 }
 
-/*
- * Omit the client sessions if the group has a retention limit. A restore appends entries that close
- * the sessions. An older module would count those entries toward the limit, and drop the restored
- * commands instead.
- */
-void restore_sessions_choose(struct restore_source *source)
-{
-	if (!source->info.sessions || !(log_retains(&source->settings) || source->drops_commands))
-		return;
-	ctl_warn("warning: with retention, the restored commands have session and number 0");
-	source->info.sessions = 0;
-}
-
 static bool is_too_small(const struct restore_source *source, const char *log, u64 size)
 {
 	if (size >= restore_size_needed(source))

@@ -122,3 +122,13 @@ t_packets_stranger() {
 	same_logs g 1 2 3
 }
 t "parts of messages of a node that is no member" t_packets_stranger
+
+t_packets_old_module() {
+	cluster g 3
+	raft_down g 1 2 3
+	raft_up g 1
+	ns 3 "$RAFT_TOOLS/module-stranger" 10.77.0.1 7000 "$(raft_get g 1 group_id)" 1 3
+	klog_gets 'ignoring node 3, whose module is older than 0.10: upgrade it'
+	status_says 1 'never heard.*has refused datagrams: see its kernel log'
+}
+t "a member with one of the first two releases is named" t_packets_old_module

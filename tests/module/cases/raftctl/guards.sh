@@ -122,10 +122,11 @@ t_guard_join_size() {
 }
 t "no node joins with a log that would drop retained commands" t_guard_join_size
 
-t_guard_sessions() {
+# A restore appends 2,048 entries that close the sessions. They must not count toward a limit.
+guard_sessions() {
 	local session i
 	create --force
-	echo "RetainEntries = 100" >>"$TMP/node1/etc/g.conf"
+	echo "$1" >>"$TMP/node1/etc/g.conf"
 	on 1 sync g
 	session=$(ctl 1 session g)
 	ctl 1 propose plain
@@ -133,17 +134,18 @@ t_guard_sessions() {
 	ctl 1 backup g "$TMP/backup"
 	stop 1
 	on 1 "$RECOVER" --create --force
-	# With a retention limit, a restore drops the client sessions instead of appending entries
-	# that close them. A member with an older module would count those entries toward the limit,
-	# and so drop commands too early.
-	succeeds_saying 'session and number 0' on 2 restore g "$TMP/backup" --force
+	on 2 restore g "$TMP/backup" --force
 	sleep 3
 	for i in 1 2; do
 		has_log $i "plain number-1 number-2"
 		refused 3 'session' ctl $i propose --session "$session" --serial 3 late
+		"$RAFT_TOOLS/raftdump" --entries 1..20 "$TMP/node$i/lib/g.log" | grep "session $session.2: number-2"
 	done
 }
-t "closing the old sessions does not make retention drop the restored commands" t_guard_sessions 2
+t_guard_sessions() { guard_sessions "RetainEntries = 100"; }
+t "a restore with RetainEntries keeps the commands and their sessions" t_guard_sessions 2
+t_guard_sessions_bytes() { guard_sessions "RetainBytes = 16K"; }
+t "... and so does one with RetainBytes" t_guard_sessions_bytes 2
 
 t_guard_device() {
 	local one two

@@ -218,11 +218,6 @@ class BaseSession(Generic[AnyNode]):
         p.answered = True
         if self._unproven:
             self._unproven = p is self._resumed
-            # Return to version 1, which older packages read.  A failure must not cost the result.
-            try:
-                self._record(p.command)
-            except Exception:
-                log.exception("store has failed after a command was applied")
         return result
 
     def _failed(self, p: Proposal, error: NotDone | Unknown | NoResult, sent: bool,
