@@ -73,6 +73,18 @@ raft_hrtimer_setup(struct hrtimer *timer,
 #define file_kattr fileattr
 #endif
 
+/* 6.3 has moved file locks out of fs.h.  Kbuild looks for the header. */
+#ifdef RAFT_HAS_FILELOCK_H
+#include <linux/filelock.h>
+#endif
+
+/* 6.9 has moved most fields of struct file_lock into its member c.  Kbuild reads the header. */
+#ifdef RAFT_HAS_FILE_LOCK_CORE
+#define raft_lock_field(lock, name)	((lock)->c.flc_##name)
+#else
+#define raft_lock_field(lock, name)	((lock)->fl_##name)
+#endif
+
 /* 6.14 has kthread_run_worker(); its kthread_create_worker() does not start it. */
 #ifndef kthread_run_worker
 #define kthread_run_worker kthread_create_worker

@@ -9,6 +9,7 @@
 #include "group/evict.c"
 #include "group/fence.c"
 #include "group/fetch.c"
+#include "group/file_guard.c"
 #include "group/fitness.c"
 #include "group/full.c"
 #include "group/gate.c"
