@@ -217,6 +217,12 @@ static bool is_stopped(const char *group)
 	return ret == -ENODEV;
 }
 
+/* Does @group run on this machine, or is it configured here? */
+bool ctl_group_is_here(const char *group)
+{
+	return raft_name_valid(group) && (ctl_group_runs(group) || is_stopped(group));
+}
+
 /*
  * Return the command to suggest for starting @group.  Prefer the systemd unit, which refuses to
  * start if the log is missing, whereas raftctl up would create a new log.

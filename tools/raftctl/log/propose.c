@@ -582,13 +582,12 @@ static int words_read(int argc, char **argv, struct propose_args *args)
 			return -1;
 	}
 	optind = first;
-	if (end - first > 1 && !args->group && ctl_group_runs(argv[first]))
-		ctl_warn("\"%s\" is taken for a part of the command; the group is named by -g %s",
+	/* Every other command takes the group's name in this place. */
+	if (!args->group && ctl_group_is_here(argv[first])) {
+		ctl_warn("propose: \"%s\" is the name of a group: choose the group with -g %s, or put -- before a text that begins with that word",
 			 argv[first], argv[first]);
-	/* Warn only on a terminal, because a script may propose the group's name on purpose. */
-	else if (!args->group && isatty(STDERR_FILENO) && ctl_group_runs(argv[first]))
-		ctl_warn("\"%s\" is taken for the command itself; the group is named by -g %s",
-			 argv[first], argv[first]);
+		return -1;
+	}
 	return end - first;
 }
 

@@ -17,7 +17,7 @@
 /* Large enough for the longest record, or for many short ones. */
 #define BUFFER		(2u << 20)
 
-/* How long a warning may delay the output on a node without a quorum. */
+/* How long a check may delay the output on a node without a quorum. */
 #define BARRIER_MS	1000
 
 struct tail_args {
@@ -32,6 +32,9 @@ struct tail_args {
 	bool raw;
 	bool longer;
 	bool json;
+	bool has_place;		/* a snapshot from here on means that commands were skipped */
+	bool is_watched;	/* a person follows the log, and sees the notice of a gap */
+	bool has_gap;
 };
 
 static void record_json(const struct raft_record *r, const void *data)
@@ -59,8 +62,7 @@ static bool has_retention(int fd)
 }
 
 /* A snapshot is not a command, so formats that print only commands report it on stderr. */
-static bool snapshot_print(const struct raft_record *r,
-			   const struct tail_args *args)
+static bool snapshot_print(const struct raft_record *r, struct tail_args *args)
 {
 	struct raft_json j;
 
@@ -75,6 +77,11 @@ static bool snapshot_print(const struct raft_record *r,
 	} else if (args->longer) {
 		printf("%" PRIu64 "\t%" PRIu64 "\tsnapshot\t\n",
 		       (uint64_t)r->index, (uint64_t)r->term);
+	} else if (args->has_place && !args->is_watched) {
+		ctl_warn("the log was compacted up to index %" PRIu64 ", which may have dropped unread commands; to go on without them, use --from %" PRIu64,
+			 (uint64_t)r->index, (uint64_t)r->index + 1);
+		args->has_gap = true;
+		return false;
 	} else if (has_retention(args->fd)) {
 		ctl_warn("the commands up to %" PRIu64 " are gone; retention keeps only later ones",
 			 (uint64_t)r->index);
@@ -94,6 +101,7 @@ static bool record_print(const struct raft_record *r, const void *data,
 
 	if (r->flags & RAFT_RECORD_SNAPSHOT)
 		return snapshot_print(r, args);
+	args->has_place = true;
 	if (args->json) {
 		record_json(r, data);
 	} else if (args->raw) {
@@ -186,6 +194,19 @@ static bool record_count(const struct raft_record *r, const void *data,
 	return true;
 }
 
+/* Find the index of the next new command.  A node that has just started still lacks old ones. */
+static int next_find(int fd, uint64_t *from)
+{
+	int ret = raft_ioc_read(fd, 0, BARRIER_MS, from);
+
+	if (ret == -ETIMEDOUT)
+		ctl_warn("waiting for a quorum, which knows where the log ends");
+	while (ret == -ETIMEDOUT)
+		ret = raft_ioc_read(fd, 0, BARRIER_MS, from);
+	++*from;
+	return ret;
+}
+
 /*
  * Find the index at which the last @want commands begin. Not every entry is a command, so scan the
  * end of the log, and double the range until it has enough commands.
@@ -224,20 +245,30 @@ static int last_find(int fd, uint64_t want, uint64_t *from)
 
 /*
  * An index beyond the end of the log may have been stored before a restore.  On a node that lags,
- * such an index is normal, so warn only if a barrier shows that this node is current.
+ * such an index is normal, so refuse it only if a barrier shows that this node is current.
  */
-static void warn_beyond_end(int fd, uint64_t from)
+static int from_check(int fd, uint64_t from)
 {
 	struct raft_ioc_status st;
 	uint64_t index;
 
 	if (raft_ioc_status(fd, &st, NULL) || from <= st.last + 1 || !st.leader)
-		return;
+		return CTL_OK;
 	if (raft_ioc_read(fd, 0, BARRIER_MS, &index) || raft_ioc_status(fd, &st, NULL) ||
 	    from <= st.last + 1)
-		return;
-	ctl_warn("the log ends at index %llu, so --from %llu skips future commands; an index from before a restore or recovery is no longer valid",
+		return CTL_OK;
+	ctl_warn("the log ends at index %llu, so --from %llu would skip future commands; an index from before a restore or recovery is no longer valid, so begin again without --from",
 		 (unsigned long long)st.last, (unsigned long long)from);
+	return CTL_FAILED;
+}
+
+/* Is there nothing to read yet, on a node that has a log?  All later commands are then due. */
+static bool is_at_end(int fd)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	struct raft_ioc_status st;
+
+	return !raft_ioc_status(fd, &st, NULL) && st.applied && !poll(&p, 1, 0);
 }
 
 static int tail_run(struct tail_args *args)
@@ -250,9 +281,15 @@ static int tail_run(struct tail_args *args)
 	if (code)
 		return code;
 	args->fd = fd;
-	if (args->has_from)
-		warn_beyond_end(fd, from);
-	if (args->has_last)
+	if (args->has_from && from_check(fd, from)) {
+		close(fd);
+		return CTL_FAILED;
+	}
+	args->has_place = args->has_last || from > 1 || is_at_end(fd);
+	args->is_watched = !args->no_follow && isatty(STDOUT_FILENO);
+	if (args->has_last && !args->last && !args->no_follow)
+		ret = next_find(fd, &from);
+	else if (args->has_last)
 		ret = last_find(fd, args->last, &from);
 	if (!ret && (args->has_last || args->has_from) &&
 	    lseek(fd, from, SEEK_SET) < 0)
@@ -262,8 +299,9 @@ static int tail_run(struct tail_args *args)
 	if (!ret)
 		ret = log_walk(fd, record_print, args);
 	close(fd);
-	return ret < 0 ? ctl_fail(RAFT_OP_READ, ret, args->group, NULL) :
-	       CTL_OK;
+	if (ret < 0)
+		return ctl_fail(RAFT_OP_READ, ret, args->group, NULL);
+	return args->has_gap ? CTL_FAILED : CTL_OK;
 }
 
 enum { OPT_FROM = 256, OPT_COUNT, OPT_NO_FOLLOW, OPT_RAW };

@@ -70,7 +70,7 @@ t_tail_beyond_end() {
 	lags=$((leader % 3 + 1))
 	last=$(ctl $lags propose one)
 	is "$(errors tail_from $lags $((last + 1)))" "" "the warnings at the end of the log"
-	succeeds_saying "the log ends at index $last" tail_from $lags $((last + 2))
+	refused 1 "the log ends at index $last" tail_from $lags $((last + 2))
 	is "$(output cat "$TMP/out")" "" "stdout"
 
 	# This node still knows a leader, but cannot tell that the index exists.
@@ -79,7 +79,7 @@ t_tail_beyond_end() {
 	is "$(errors tail_from $lags $((last + 4)))" "" "the warnings on a node that lags"
 	is "$(tail_from $lags "$last")" one "the log without a quorum"
 }
-t "raftctl tail warns of an index beyond the log, unless the node may lag" t_tail_beyond_end
+t "raftctl tail refuses an index beyond the log, unless the node may lag" t_tail_beyond_end
 
 t_tail_after_retention() {
 	cluster g 1 RetainEntries=10
