@@ -56,4 +56,29 @@ static inline void case_vote_lease_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, c->sent[RAFT_MSG_HEARTBEAT_RESP] == before + 4);
 }
 
+/* Does node 2 set the same election timer after each of two heartbeats? */
+static inline bool case_timer_is_fixed(struct raft_case_env *env, bool prevote, bool check_quorum)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_config cfg = case_config(2);
+	struct case_node *n = &c->nodes[1];
+	u64 delay;
+
+	cfg.prevote = prevote;
+	cfg.check_quorum = check_quorum;
+	CASE_EXPECT(c, !raft_reconfigure(n->r, &cfg));
+	case_heartbeats(c, 1);
+	delay = n->up.deadline - c->now;
+	case_heartbeats(c, 1);
+	return n->up.deadline - c->now == delay;
+}
+
+/* Voters campaign in turns only with a pre-vote and a vote lease.  Otherwise timers are random. */
+static inline void case_turns_need_prevote_and_lease(struct raft_case_env *env)
+{
+	CASE_EXPECT(env, case_timer_is_fixed(env, true, true));
+	CASE_EXPECT(env, !case_timer_is_fixed(env, false, true));
+	CASE_EXPECT(env, !case_timer_is_fixed(env, true, false));
+}
+
 #endif /* _RAFT_CORE_VOTE_LEASE_CASES_H */

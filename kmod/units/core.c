@@ -14,6 +14,7 @@
 #include "core/dedup.c"
 #include "core/divergence.c"
 #include "core/election.c"
+#include "core/election_turn.c"
 #include "core/entry_cache.c"
 #include "core/extent.c"
 #include "core/fitness.c"
