@@ -9,28 +9,13 @@ set -u
 PACKAGE=$LIBRARY/python:$LIBRARY/examples
 KEPT=$TMP/kept EXPECTED=$TMP/expected
 
-can() { [[ $("$RAFT_TOOLS/raftctl" help) == *$'\n  '"$1 "* ]]; }
-
 form() {
 	local i
-	if can create; then
-		ctl 1 create "$1" --log-size 1M >"$KEPT/$1.token"
-		for i in 2 3; do ctl $i join "$1" 10.77.0.1 --token-file "$KEPT/$1.token"; done
-		return
-	fi
-	! can genkey || (umask 077; "$RAFT_TOOLS/raftctl" genkey >"$TMP/key")
-	for i in 1 2 3; do
-		{
-			printf '[Group]\nNode = %s\nLogSize = 1M\n' $i
-			! can genkey || { cp -p "$TMP/key" "$TMP/node$i/etc/$1.key"; echo "Keys = /etc/raft/$1.key"; }
-			printf '[Peer]\nId = %s\nAddress = 10.77.0.%s:7000\n' 1 1 2 2 3 3
-		} >"$TMP/node$i/etc/$1.conf"
-		ctl $i up "$1"
-	done
-	raft_wait_leader "$1" 1 2 3
+	ctl 1 create "$1" --log-size 1M >"$KEPT/$1.token"
+	for i in 2 3; do ctl $i join "$1" 10.77.0.1 --token-file "$KEPT/$1.token"; done
 }
 
-back_up() { ! can backup || ctl 1 backup "$1" "$KEPT/$1.backup"; }
+back_up() { ctl 1 backup "$1" "$KEPT/$1.backup"; }
 
 # Commands before and after a snapshot, with and without a session, from two terms.
 store_plain() {
@@ -47,7 +32,6 @@ store_plain() {
 	raft_level plain 1 2 3
 	{ lines late 3; echo once; printf '%09000d\n' 7; } >"$EXPECTED/commands"
 	back_up plain
-	can leave || return 0
 	ctl 4 join plain 10.77.0.1 --token-file "$KEPT/plain.token"
 	ctl 4 leave plain
 }
@@ -65,23 +49,21 @@ store_total() {
 		        await asyncio.gather(node.propose(b"2"), node.propose(b"4"))
 		asyncio.run(main())
 	END
-	if grep -q 'def _resume' "$LIBRARY/python/raftko/_session.py"; then
-		replica 2 <<-END
-			for path, command in ("$KEPT/session.1", b"8"), ("$TMP/resumed", b"16"):
-			    result = raftko.BlockingSession(node, store=pathlib.Path(path).write_bytes).propose(command)
-			    pathlib.Path(path + ".result").write_bytes(result)
-		END
-		# Version 2 is in use during the first command after a restart.
-		replica 2 <<-END
-			stored = []
-			session = raftko.BlockingSession(node, store=stored.append, resume=pathlib.Path("$TMP/resumed").read_bytes())
-			result = session.propose(b"32")
-			for data in stored:
-			    if data[0] == 2:
-			        pathlib.Path("$KEPT/session.2").write_bytes(data)
-			        pathlib.Path("$KEPT/session.2.result").write_bytes(result)
-		END
-	fi
+	replica 2 <<-END
+		for path, command in ("$KEPT/session.1", b"8"), ("$TMP/resumed", b"16"):
+		    result = raftko.BlockingSession(node, store=pathlib.Path(path).write_bytes).propose(command)
+		    pathlib.Path(path + ".result").write_bytes(result)
+	END
+	# Version 2 is in use during the first command after a restart.
+	replica 2 <<-END
+		stored = []
+		session = raftko.BlockingSession(node, store=stored.append, resume=pathlib.Path("$TMP/resumed").read_bytes())
+		result = session.propose(b"32")
+		for data in stored:
+		    if data[0] == 2:
+		        pathlib.Path("$KEPT/session.2").write_bytes(data)
+		        pathlib.Path("$KEPT/session.2.result").write_bytes(result)
+	END
 	replica 1 <<<'print(int(node.propose(b"0")))' >"$EXPECTED/total"
 	back_up total
 }
@@ -130,7 +112,6 @@ serves() { ns "$1" ip address | grep -q 10.77.0.100; }
 # The log of a service that has run, and its saved options.
 store_service() {
 	local i keeper options=(--address 10.77.0.100/24%eth0 --stop 1s)
-	[ "$VERSION" != 0.1+20261229 ] || options+=(-- sleep 600)
 	form web
 	i=$(raft_wait_leader web 1 2 3)
 	nsenter -t "${home[i]}" -n -m -r -w "$RAFT_TOOLS/raftctl" lead web "${options[@]}" &
@@ -138,20 +119,18 @@ store_service() {
 	until_true serves "$i"
 	kill $keeper
 	wait $keeper || :
-	[[ $("$RAFT_TOOLS/raftctl" help lead) == *--enable* ]] || return 0
 	for i in 1 2 3; do ctl $i lead web --enable "${options[@]}"; done
 }
 
 t_freeze() {
-	local conf group i
+	local group
 	mkdir "$KEPT" "$EXPECTED"
 	machines_up
 	store_plain
-	[ -z "$LIBRARY" ] || store_total
-	[ ! -e "$RAFT_TOOLS/raft-etcd" ] || store_etcd
-	! can lead || store_service
-	for conf in "$TMP"/node1/etc/*.conf; do
-		group=$(basename "$conf" .conf)
+	store_total
+	store_etcd
+	store_service
+	for group in plain total store web; do
 		raft_level "$group" 1 2 3
 		raft_down "$group" 1 2
 	done

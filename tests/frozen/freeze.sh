@@ -8,8 +8,7 @@ version=${1:?usage: freeze.sh VERSION}
 out=build/frozen/$version
 RAFT_TOOLS=$(tests/released/cached.sh "$version" programs)
 RAFT_KO=$(tests/released/cached.sh "$version" module um)/raft.ko
-library=''
-[[ $version == 0.1+2026@(1127|1229) ]] || library=$(tests/released/cached.sh "$version" library)
+library=$(tests/released/cached.sh "$version" library)
 export RAFT_TOOLS RAFT_KO
 rm -rf "$out"
 tools/lab/boot.sh -o "$out" -e "VERSION=$version" -e "LIBRARY=$library" tests/frozen/freeze-guest.sh
