@@ -44,6 +44,9 @@ accepts "named steps and parts" check --full unit drill:9-16
 says '^3 passed, 0 failed, 0 skipped'
 rejects "a step that does not exist" 'no step is called unti' check unit unti
 rejects "a part that does not exist" 'its parts are: 1-2' check drill:5
+rejects "an option that does not exist" 'unknown option --fulll' check --fulll
+accepts "--help" check --help
+says '^  kernels cases-vm drill kunit$'
 steps 'echo "ok - $1"; [ "$1" != models ]'
 accepts "the smoke and quick tiers, under .ci/run" bash .ci/run
 says 'left to make check-full: models'
@@ -162,4 +165,11 @@ accepts "the named step's seconds are beside them" grep -xE '[0-9]+ unit' build/
 RAFT_KVM=other accepts "a variable of the tests is an input" ran "$all" --full
 stand_in kmod/new.c ''
 accepts "a changed source file repeats all parts" ran "$all" --full
+
+echo 'cases-newest full shared - -' >>tests/runner/steps.txt
+CHECK_TURN=0 accepts "the full tier runs a share of the parts" ran other/file --full cases-newest
+says '^This was turn 0. 1 parts are left'
+CHECK_TURN=1 accepts "the next turn runs the others" ran one/file --full cases-newest
+CHECK_TURN=1 accepts "a named part runs out of turn" ran other/file --full cases-newest:other/file
+accepts "the long tier runs all parts" ran 'one/file other/file' --long cases-newest
 tap_done

@@ -6,6 +6,7 @@ whose name is in raft_mutant.  A copy of tools/ gets one change at a time.
 
     mutants.py put DIR        copies kmod/ into DIR with all mistakes; writes only what differs
     mutants.py make NAME DIR  makes a mistake of tools/ in the tree DIR; prints the changed files
+    mutants.py files NAME     prints those files, without changing them
     mutants.py check          fails if a mistake of tools/ no longer fits the sources
     mutants.py list HOW       name, arguments and words of all that HOW finds, separated by tabs
     mutants.py table          those that the simulator finds, for tools/sim/mutant.c
@@ -165,6 +166,9 @@ def main() -> None:
         case ["make", name, to]:
             for path, text in with_mistakes(*of_tools()[name]).items():
                 (to / path.relative_to(TOP)).write_text(text)
+                print(path.relative_to(TOP))
+        case ["files", name]:
+            for path in with_mistakes(*of_tools()[name]):
                 print(path.relative_to(TOP))
         case ["check"]:
             for arguments in of_tools().values():
