@@ -63,6 +63,17 @@ static int start_copy_members(struct raft_group_params *p)
 	return 0;
 }
 
+/* Plaintext must be chosen: a forgotten key would open the group to the network. */
+static int start_get_keys(struct raft_group_params *p)
+{
+	const struct raft_ioc_start *ioc = &p->ioc;
+
+	if (ioc->n_keys)
+		return raft_args_keys(&p->keys, "start", ioc->keys, ioc->n_keys, ioc->key_size);
+	start_refuse("n_keys: 0. Pass the group's key, or for plaintext one key with RAFT_KEY_NONE");
+	return -ENOKEY;
+}
+
 static int start_get_log(struct raft_group_params *p)
 {
 	const char *why;
@@ -169,8 +180,7 @@ static int start_prepare(struct net *net, struct raft_group_params *p,
 	err = try_address(net, &p->listen);
 	if (err)
 		return err;
-	err = raft_args_keys(&p->keys, "start", p->ioc.keys, p->ioc.n_keys,
-			     p->ioc.key_size);
+	err = start_get_keys(p);
 	if (err)
 		return err;
 	err = start_get_log(p);

@@ -117,6 +117,9 @@ static void raft_expect_why(struct kunit *test, const char *why,
 
 static const struct raft_field_case raft_start_cases[] = {
 	RAFT_START_FIELD(flags, 0x5f, NULL),
+	RAFT_START_FIELD(flags, RAFT_START_BOOTSTRAP_ALL, NULL),
+	RAFT_START_FIELD(flags, RAFT_START_BOOTSTRAP_MAJORITY, NULL),
+	RAFT_START_FIELD(flags, RAFT_START_BOOTSTRAP_ALL | RAFT_START_BOOTSTRAP_MAJORITY, "flags"),
 	RAFT_START_FIELD(flags, 0x8000, "flags"),
 	RAFT_START_FIELD(flags, 0x80000000, "flags"),
 	RAFT_START_FIELD(snapshot_fd[0], 1, "snapshot_fd"),
@@ -455,7 +458,7 @@ static void raft_device_test_set_values(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, p->ioc.max_batch, 64);
 	KUNIT_EXPECT_EQ(test, p->ioc.flags,
 			RAFT_START_FRESH | RAFT_START_NO_CHECK_QUORUM |
-			RAFT_START_NO_PREVOTE);
+			RAFT_START_NO_PREVOTE | RAFT_START_BOOTSTRAP_ALL);
 }
 
 /* Unless the heartbeat interval was set explicitly, it scales with the election timeout. */

@@ -31,7 +31,8 @@ check "$(cat "$tmp/out")" running "all units of the system start"
 first() {
 	version=old
 	succeeds "apt installs the built module and the tools" install_packages ./old/linux-image-*.deb
-	printf '[Group]\nId = 4711\nLogSize = 1M\n[Peer]\nId = 1\nAddress = 127.0.0.1:7000\n' >/etc/raft/demo.conf
+	(umask 077; raftctl genkey >/etc/raft/demo.key)
+	printf '[Group]\nId = 4711\nKeys = /etc/raft/demo.key\nLogSize = 1M\n[Peer]\nId = 1\nAddress = 127.0.0.1:7000\n' >/etc/raft/demo.conf
 	succeeds "a group starts when it is enabled" systemctl enable --now raft@demo
 	succeeds "it has a leader" timeout 60 raftctl wait-leader demo
 	echo one >/dev/raft

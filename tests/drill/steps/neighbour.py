@@ -6,7 +6,8 @@ from machine import read
 from plugin import invariant, require
 from setups import IPV4, IPV6, endpoint
 
-FILES = ("etc/demo.password", "etc/demo.eu.conf", "lib/demo.eu.log", "lib/demo.eu.snap.0")
+FILES = ("etc/demo.password", "etc/demo.eu.conf", "etc/demo.eu.key",
+         "lib/demo.eu.log", "lib/demo.eu.snap.0")
 
 
 def hosts(d):
@@ -16,12 +17,13 @@ def hosts(d):
 def neighbour_start(d):
     """It uses the other address family, which the steps never renumber."""
     network = IPV6 if d.setup.network is IPV4 else IPV4
-    lines = ["[Group]", "LogSize = 1M", "ElectionTimeout = 10s"]
+    lines = ["[Group]", "Keys = /etc/raft/demo.eu.key", "LogSize = 1M", "ElectionTimeout = 10s"]
     for m in hosts(d):
         lines += ["[Peer]", f"Id = {m.number}", f"Address = {endpoint(network.address(m.number))}"]
     for m in hosts(d):
         d.script.write(f"{m.etc}/demo.eu.conf", lines)
         d.script.write(f"{m.etc}/demo.password", ["secret"])
+        m.run("(umask 077; echo none >/etc/raft/demo.eu.key)")
         require(not m.run("raftctl up demo.eu").status, 6, f"demo.eu does not start on {m}")
 
 

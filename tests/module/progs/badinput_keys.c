@@ -68,6 +68,8 @@ static void test_start_keys(int dev, int log)
 	st.s.n_keys = 3;
 	st.s.key_size = sizeof(ks.k[0]);
 	expect(do_ioctl(dev, RAFT_IOC_START, &st), -EINVAL, "START with a key of zeros");
+	st.s.n_keys = 0;
+	expect(do_ioctl(dev, RAFT_IOC_START, &st), -ENOKEY, "START without keys");
 	st.s.n_keys = 1;
 	st.s.keys = (uintptr_t)&ks.k[1];
 	expect(do_ioctl(dev, RAFT_IOC_START, &st), 0, "START with a key");

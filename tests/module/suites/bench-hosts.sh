@@ -68,7 +68,8 @@ killed() {
 }
 
 modprobe raft
-raftctl start own --node 1 --peer 1=10.77.0.1:7000 --log $DIR/own.log --log-size 1M 2>/dev/null
+(umask 077; raftctl genkey >$DIR/own.key)
+raftctl start own --keys $DIR/own.key --node 1 --peer 1=10.77.0.1:7000 --log $DIR/own.log --log-size 1M 2>/dev/null
 accepts "bench: the machines answer" until_true state
 state >"$tmp/before"
 accepts "bench: make bench" make -s -o build/raft-bench bench

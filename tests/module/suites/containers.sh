@@ -29,7 +29,8 @@ host_machine() {
 	install "$RAFT_TOOLS/libraftko.so.0" /usr/lib
 	systemd_boot 1
 	at 1 'systemctl start udev'
-	printf '%s\n' '[Group]' 'LogSize = 1M' '[Peer]' 'Id = 1' 'Address = 10.78.0.1:7000' | at 1 'cat >/etc/raft/demo.conf'
+	printf '%s\n' '[Group]' 'Keys = /etc/raft/demo.key' 'LogSize = 1M' '[Peer]' 'Id = 1' 'Address = 10.78.0.1:7000' |
+		at 1 'cat >/etc/raft/demo.conf; umask 077; raftctl genkey >/etc/raft/demo.key'
 	ip address replace 10.78.0.1/32 dev lo
 }
 

@@ -113,6 +113,7 @@ blank() {
 		[Group]
 		Node = $1
 		Listen = 10.77.0.$1:7000
+		$(raft_plaintext)
 		Log = $RAFT_DIR/%g.%n.log
 		LogSize = $LOG_SIZE
 		ElectionTimeout = $RAFT_ET

@@ -14,7 +14,10 @@ declare -A programs=([Shell]="bash -e $built/shell.sh" [C]=$built/c [Python]="py
 
 # shellcheck disable=SC2086
 run() { timeout 120 ${programs[$1]} "${@:2}" >out 2>err; }
-start() { raftctl start "$1" --node 1 --peer 1=127.0.0.1:7000 --log "$PWD/$1.log" --log-size 16M "${@:2}" 2>err; }
+start() {
+	(umask 077; raftctl genkey >key)
+	raftctl start "$1" --node 1 --peer 1=127.0.0.1:7000 --keys "$PWD/key" --log "$PWD/$1.log" --log-size 16M "${@:2}" 2>err
+}
 renew() { raftctl down demo; rm demo.*; start demo "$@"; }
 commands() { raftctl tail demo --no-follow | wc -l; }
 

@@ -32,7 +32,7 @@ start() {
 	stage module
 	raft_load
 	[ -e "$RAFT_DIR/g.conf" ] || raft_conf g 3 -s 64M
-	sync "$RAFT_DIR/g.conf" "$RAFT_DIR"
+	sync "$RAFT_DIR/g.conf" "$(raft_none_key)" "$RAFT_DIR"
 	stage up
 	raft_up g 1 2 3
 	stage leader

@@ -146,7 +146,7 @@ out:
 const struct ctl_command ctl_start_command = {
 	.name = "start",
 	.run = ctl_start,
-	.args = "NAME --node N [OPTION...]",
+	.args = "NAME --node N --keys FILE [OPTION...]",
 	.help = "start a group from options, without a file",
 	.options =
 		"-n, --node N        this node\n"
@@ -155,12 +155,14 @@ const struct ctl_command ctl_start_command = {
 		"-l, --log PATH      its log, default /var/lib/raft/NAME.log\n"
 		"--id ID             of the group, default a hash of NAME\n"
 		"--log-size SIZE     of a new log, default 64M\n"
-		"--bootstrap all     begin the group only when every voter has started\n"
+		"--keys FILE         the group's keys, as from genkey\n"
+		"--bootstrap all|majority\n"
+		"                    the voters that begin a new group, default all\n"
 		"--listen ADDRESS:PORT  for a node that joins later\n"
 		"--election-timeout T, --heartbeat T, --propose-timeout T,\n"
 		"--prevote on|off, --check-quorum on|off, --max-inflight N,\n"
 		"--max-inflight-bytes SIZE, --max-batch N, --max-uncommitted SIZE,\n"
-		"--priority N, --lease-drift PART, --keys FILE\n"
+		"--priority N, --lease-drift PART\n"
 		"                    as the settings in raft.conf(5)\n"
 		CTL_UP_OPTIONS,
 };

@@ -146,7 +146,7 @@ t_plain() {
 t "PreVote and CheckQuorum switched off" t_plain
 
 t_two_missing() {
-	raft_conf g 3
+	raft_conf g 3 Bootstrap=majority
 	raft_up g 1
 	refused 5 'timed out|no leader' ctl 1 wait-leader g --timeout 2s
 	refused 3 UNKNOWN ctl 1 propose -g g --timeout 2s lonely

@@ -89,7 +89,7 @@ t_device_namesake() {
 	host_up a
 	refused 4 'no such group' ctl 1 propose -g a x
 	refused 1 'no such group' ns 1 "$RAFT_TOOLS/example-total" a
-	ctl 1 start a --node 1 --peer 1=10.77.0.1:7000 --log "$TMP/namesake.log" --log-size 1M
+	ctl 1 start a --node 1 --peer 1=10.77.0.1:7000 --log "$TMP/namesake.log" --log-size 1M --keys "$(raft_none_key)"
 	ctl 1 propose -g a inner
 	ns 1 sh -c 'echo outer >/dev/raft-a/log'
 	cp "$RAFT_TOOLS/raftctl" "$TMP"

@@ -197,7 +197,7 @@ t_json() {
 	ctl 1 tail -g g --no-follow --json | grep -q '"index":'
 	ctl 1 status >"$TMP/status"
 	grep -q g "$TMP/status"
-	ctl 1 showconf g >"$TMP/g.conf"
+	showconf_plain 1 g >"$TMP/g.conf"
 	ctl 1 checkconf "$TMP/g.conf"
 }
 t "raftctl: status, JSON, showconf" t_json

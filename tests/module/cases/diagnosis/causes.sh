@@ -6,7 +6,7 @@
 
 # causes_begin [SETTING...]: starts nodes 1 and 2 of three, and waits for a leader.
 causes_begin() {
-	raft_conf g 3 -s 1M "$@"
+	raft_conf g 3 -s 1M Bootstrap=majority "$@"
 	raft_up g 1 2
 	leader=$(raft_wait_leader g 1 2)
 }
@@ -101,7 +101,7 @@ t "another key, half a rotation, and no key" t_cause_key
 
 t_cause_address() {
 	local says='it sends from 10.77.0.3:7000, but is configured as 10.77.0.33:7000'
-	raft_conf g 3 -s 1M
+	raft_conf g 3 -s 1M Bootstrap=majority
 	raft_up g 3
 	sed -i s/10.77.0.3:/10.77.0.33:/ "$RAFT_DIR/g.conf"
 	raft_up g 1
@@ -148,7 +148,7 @@ t_cause_disk() {
 t "a full file system" t_cause_disk
 
 t_wait_paused() {
-	raft_conf g 3
+	raft_conf g 2
 	raft_up g 1
 	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" wait-leader g --timeout 100s &
 	sleep 1

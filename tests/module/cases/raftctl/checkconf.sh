@@ -41,7 +41,8 @@ t_checkconf() {
 	both_refuse 1 'smaller than 1 MiB' "s|^Log =.*|Log = $TMP/open|"
 	both_refuse 1 'is the folder' "s|^Log =.*|Log = $TMP/new/|"
 	check_warns 'only # begins a comment' "s|^Log =.*|Log = $TMP/log ; fast disk|"
-	check_warns 'no key' '/^Keys/d; s/^ElectionTimeout.*/ElectionTimeout = 1.5s/'
+	both_refuse 2 'Keys is not set' /^Keys/d
+	check_warns 'no key' "s|^Keys.*|$(raft_plaintext)|; s/^ElectionTimeout.*/ElectionTimeout = 1.5s/"
 	both_refuse 1 'no room' 's/^LogSize.*/LogSize = 1000G/'
 	ns 1 python3 -c 'import socket, time; s = socket.socket(type=2); s.bind(("", 7009)); time.sleep(999)' &
 	until_true ns 1 grep -q :1B61 /proc/net/udp

@@ -131,7 +131,8 @@ t_guide_copy() {
 t "the manual: a copy of a created node becomes a new group" t_guide_copy
 
 t_man_example() {
-	sed -n 's/^Keys.*/LogSize = 1M/; s/10\.0\.0\./10.77.0./; /^\[Group\]/,/^\.Ed/{/^\.Ed/!p}' \
+	(umask 077; ctl 1 genkey >"$TMP/demo.key")
+	sed -n "s|^Keys = /etc/raft|LogSize = 1M\\nKeys = $TMP|"'; s/10\.0\.0\./10.77.0./; /^\[Group\]/,/^\.Ed/{/^\.Ed/!p}' \
 		"$TOP/tools/raftctl/raft.conf.5" >"$TMP/demo.conf"
 	sed -n '/^for i in 1 2 3/,/^\.Ed/{/^\.Ed/!p}' "$TOP/tools/raftctl/raftctl.8" >"$TMP/example"
 	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH bash -eu ./example >/dev/null)

@@ -6,7 +6,7 @@
 
 t_lists() {
 	cluster g 3
-	raft_conf h 3 -p 7001
+	raft_conf h 3 -p 7001 Bootstrap=majority
 	raft_up h 1 2
 	# nsenter keeps the old namespace's /sys. raftctl must still list this namespace's groups.
 	is "$(ctl 1 show | grep ^group: | tr '\n' ' ')" "group: g group: h " "groups of n1"
@@ -144,9 +144,9 @@ t_start() {
 	refused 2 'node 2 has no \[Peer\]' ctl 1 start s --node 2 --peer 1=10.77.0.1:7000
 	refused 2 'expected at least one' ctl 1 start s --node 1 --peer 1=10.77.0.1:7000,learner
 	ctl 1 start s --node 1 --peer '1=[fd77::1]:7000' --log "$RAFT_DIR/s.log" \
-		--log-size 4M --election-timeout 200ms
+		--log-size 4M --election-timeout 200ms --keys "$(raft_none_key)"
 	is "$(ctl 1 wait-leader)" 1 leader
-	ctl 1 showconf >"$RAFT_DIR/s.conf"
+	showconf_plain 1 >"$RAFT_DIR/s.conf"
 	ctl 1 checkconf "$RAFT_DIR/s.conf" >/dev/null
 	grep -q 'Address = \[fd77::1\]:7000' "$RAFT_DIR/s.conf" || fail "no address"
 	ctl 1 propose kept >/dev/null

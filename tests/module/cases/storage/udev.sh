@@ -29,7 +29,7 @@ t_udev_whole_disk() {
 	done
 	has_log 1 kept
 	is_locked --shared "$disk" || fail "released tools cannot see that the log is in use"
-	refused 1 'has the log open' ctl 1 start second --node 1 --peer 1=10.77.0.1:7001 --log "$disk"
+	refused 1 'has the log open' ctl 1 start second --node 1 --peer 1=10.77.0.1:7001 --log "$disk" --keys "$(raft_none_key)"
 	stop 1
 	exec 8<"$disk"
 	flock 8
