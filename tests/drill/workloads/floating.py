@@ -17,7 +17,6 @@ from workloads.log import Log
 
 FAILOVER = 13       # seconds: a frozen keeper's report, an election, and the longest wait
 RETRIES = 75        # seconds more if starts can fail: the longest restart delay, and a try of each
-STOP_WAIT = 90      # seconds more while a program hangs, because the next node waits for it
 BACKOFF = 300       # seconds, until the retries of restarted keepers are minutes apart
 CHECK_FAILS = 8     # seconds: three checks that time out, and a margin
 SERVER = ("10.88.0.100", 7777)      # see server.c
@@ -202,8 +201,8 @@ class Floating(Log):
         leader, members, nodes = d.leader(), d.members(), d.in_step()
         if not leader or is_changing(leader):
             return []
-        # Without a fence, a program that cannot be killed stays on the leader.
-        if leader in self.hung and leader.number in dict(noted("programs")[-1:]).values():
+        # Without a fence, the leader keeps or awaits a program that cannot be killed.
+        if any(m.number in dict(noted("programs")[-1:]).values() for m in self.hung):
             return []
         able = [m for i, m in nodes.items() if i in voters(members) and m in self.keepers and
                 m not in self.frozen | self.unplugged | self.forkless and d.is_member(m) and
@@ -243,7 +242,7 @@ class Floating(Log):
 
     def patience(self):
         retries = RETRIES * (self.has_program or self.hook != "works")
-        return FAILOVER + retries + STOP_WAIT * bool(self.hung)
+        return FAILOVER + retries
 
     def check(self):
         for m in self.d.servers()[-1:]:
