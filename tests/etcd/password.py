@@ -59,19 +59,19 @@ def strangers(port: int) -> None:
 
 def wrong_files(program: str, file: Path) -> None:
     """The daemon does not start without a password if it cannot use the file."""
-    def refused(why: str) -> None:
+    def refused(why: str, status: int = 2) -> None:
         done = subprocess.run(ours(program, 0, ""), capture_output=True, text=True, timeout=60, check=False)
-        expect((done.returncode, why in done.stderr), (2, True), f"a file is refused: {why}")
+        expect((done.returncode, why in done.stderr), (status, True), f"a file is refused: {why}")
 
     for text, why in ((b"", "one line"), (f"{USER}\n{USER}".encode(), "NAME:PASSWORD"), (b"root:short", "less than 16"),
                       (USER.encode("utf-16"), "UTF-16"), (USER.encode() * 100, "more than 1024")):
         file.write_bytes(text)
-        refused(why)
+        refused(why, 2 if text else 1)
     file.write_bytes(USER.encode())
     file.chmod(0o644)
     refused("chmod 600")
     file.unlink()
-    refused("No such file")
+    refused("No such file", 1)
 
 
 def main() -> None:

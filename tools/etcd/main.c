@@ -90,9 +90,10 @@ static void privileged_setup(void)
 	maintenance_init();
 	if (net_options.tls_files[TLS_CERT])
 		tls_init();
+	listeners_bind();
 	/*
-	 * Report readiness to systemd now that the options are known to be valid. Starting the unit
-	 * must not block until the Raft group runs or has a quorum.
+	 * Report readiness to systemd now that the options are valid and the ports are free. Starting
+	 * the unit must not block until the Raft group runs or has a quorum.
 	 */
 	notify_open();
 	notify_ready("waiting for the group %s, which is not running", etcd.group);
@@ -104,7 +105,6 @@ static void privileged_setup(void)
 	module_open();
 	if (options.password_file)
 		password_read(options.password_file);
-	listeners_bind();
 	if (user && (initgroups(user->pw_name, user->pw_gid) || setgid(user->pw_gid) ||
 		     setuid(user->pw_uid)))
 		err(1, "cannot switch to the user %s", user->pw_name);

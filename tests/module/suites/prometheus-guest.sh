@@ -38,6 +38,7 @@ machine_start() {
 	certificate "$1" 90
 	echo "OPTIONS=\"--listen https://10.77.0.$1:2379 --cert-file /etc/raft/server.crt --key-file /etc/raft/server.key" \
 		"$(block 3 | sed "s/10.77.0.1/10.77.0.$1/")\"" | at "$1" 'cat >/etc/default/raft-etcd'
+	at "$1" 'echo "RAFT_ETCD_ALLOW=*" >>/etc/default/raft-etcd'
 	unit_file "$1" exporter.service '[Service]' "Environment=GODEBUG=$GODEBUG" \
 		"ExecStart=$PACKAGES/usr/bin/prometheus-node-exporter --collector.disable-defaults --collector.textfile"
 	at "$1" "$(block 1)"

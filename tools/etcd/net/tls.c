@@ -6,6 +6,7 @@
  * New connections then use them.  Files that are unusable, perhaps because only one of a pair has
  * been replaced so far, leave the previous ones in force.
  */
+#include <ctype.h>
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -22,6 +23,7 @@
 #define READ_STEP	16384
 #define RELOAD_MS	1000
 #define HANDSHAKE_MS	30000
+#define DER_SEQUENCE	(V_ASN1_CONSTRUCTED | V_ASN1_SEQUENCE)
 
 /* The contents of all files follow each other in @data. */
 struct bundle {
@@ -156,18 +158,43 @@ static const char *authorities_load(struct config *config, BIO *in)
 	return certificates_load(config->context, in, authority_add);
 }
 
+/* Parses the list at the start of @rest, in either format, and advances @rest past it. */
+static X509_CRL *crl_take(struct bytes *rest, bool is_pem)
+{
+	BIO *in = BIO_new_mem_buf(rest->data, rest->len);
+	const unsigned char *next = (const unsigned char *)rest->data;
+	X509_CRL *crl = is_pem ? PEM_read_bio_X509_CRL(in, NULL, NULL, "") :
+				 d2i_X509_CRL(NULL, &next, rest->len);
+	size_t len = is_pem ? rest->len - BIO_pending(in) : (size_t)((char *)next - rest->data);
+
+	BIO_free(in);
+	if (crl)
+		*rest = (struct bytes){ rest->data + len, rest->len - len };
+	return crl;
+}
+
+/* Skips only text between the lists, because other bytes may be a damaged list in DER format. */
 static const char *crls_load(struct config *config, BIO *in)
 {
-	X509_CRL *crl = d2i_X509_CRL_bio(in, NULL);
+	static const char expected[] = "expected a revocation list in PEM or DER format";
+	struct bytes rest;
 
-	BIO_reset(in);
-	do {
+	rest.len = BIO_get_mem_data(in, &rest.data);
+	while (rest.len) {
+		unsigned char first = *rest.data;
+		struct bytes ahead = rest;
+		bool is_pem = bytes_start(&ahead, "-----BEGIN " PEM_STRING_X509_CRL "-----");
+		X509_CRL *crl = is_pem || first == DER_SEQUENCE ? crl_take(&rest, is_pem) : NULL;
+
 		if (crl && !sk_X509_CRL_push(config->crls, crl))
 			errx(1, "out of memory");
-	} while ((crl = PEM_read_bio_X509_CRL(in, NULL, NULL, "")));
-	if (!sk_X509_CRL_num(config->crls) || !pem_ended_cleanly())
-		return "expected a revocation list in PEM or DER format";
-	return NULL;
+		if (crl)
+			continue;
+		if (is_pem || (iscntrl(first) && !isspace(first)))
+			return expected;
+		rest = (struct bytes){ rest.data + 1, rest.len - 1 };
+	}
+	return sk_X509_CRL_num(config->crls) ? NULL : expected;
 }
 
 static const struct {
@@ -353,13 +380,23 @@ static void reloader_ready(struct event_source *reloader, unsigned int events)
 	buffer_free(&b.data);
 }
 
+/* Is a file missing or empty?  It may still be written, as by an agent for secrets. */
+static bool bundle_is_incomplete(const struct bundle *b)
+{
+	for (int i = 0; i < TLS_FILES; i++)
+		if (net_options.tls_files[i] && !b->file[i].len &&
+		    (!b->file[i].error || b->file[i].error == ENOENT))
+			return true;
+	return false;
+}
+
 void tls_init(void)
 {
 	static struct event_source reloader = { .ready = reloader_ready };
 
 	loaded = bundle_read();
 	if (!config_install(&loaded))
-		exit(2);
+		exit(bundle_is_incomplete(&loaded) ? 1 : 2);
 	helper_start(&reloader, "(certificates)", reloader_run);
 	buffer_free(&loaded.data);
 }

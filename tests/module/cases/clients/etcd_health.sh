@@ -181,6 +181,8 @@ t_etcd_recipes() {
 	protects "--listen 0.0.0.0:2379" 'warning: 0.0.0.0:2379 is open to the network'
 	protects "${tls%--client-cert-auth*}" 'warning: 10.77.0.1:2379 is open to the network'
 	protects "$patroni" 'warning: 10.77.0.1:2379 is open to the network' '127.0.0.1:2379 is open to all users'
+	unset RAFT_ETCD_ALLOW
+	protects "" '127.0.0.1:2379 serves only root'
 	protects "$patroni $password" '10.77.0.1:2379 requires a password, sent in plaintext'
 	is "$(urls 1)" "http://10.77.0.1:2379 http://127.0.0.1:2379" "the addresses that Patroni learns"
 	protects "$tls $password $patroni $kubernetes" '2381 is open, but has only metrics' \
