@@ -269,3 +269,18 @@ t_log_noted_once() {
 	is "$(stat -c '%i %z' "$TMP"/node1/*/g.place)" "$before" "the inodes and ctimes of the notes"
 }
 t "up on a running node rewrites no current note, because the disk may hang" t_log_noted_once 1
+
+t_up_reads_little() {
+	local bytes
+	command -v strace >/dev/null || skip "strace is not installed"
+	create --force --log-size 32M
+	yes "$(printf %0100000d 0)" | head -n 100 | ctl 1 propose -q -
+	on 1 down g
+	# As the module's last write does, this changes the stamp that was noted at the stop.
+	sleep 0.1
+	touch "$TMP/node1/lib/g.log"
+	on_machine 1 "strace -f -o $TMP/calls -e trace=read,pread64 raftctl up g"
+	bytes=$(awk '/= [0-9]+$/ { n += $NF } END { print n + 0 }' "$TMP/calls")
+	((bytes > 0 && bytes < 3000000)) || fail "raftctl up has read $bytes bytes of a log that holds 10 MB"
+}
+t "after a clean stop, raftctl up leaves the reading of the log to the module" t_up_reads_little 1
