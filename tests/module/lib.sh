@@ -85,11 +85,12 @@ cluster() {
 others() { local i; for ((i = 1; i <= $1; i++)); do [ $i = "$2" ] || printf '%s ' $i; done; }
 
 # lines PREFIX N | propose NAME I [OPTION...]: proposes N numbered lines, and prints the indexes.
+# Each line is a write of its own, unless an option says otherwise.
 lines() { seq -f "$1-%g" "$2"; }
 propose() {
 	local name=$1 i=$2
 	shift 2
-	ctl "$i" propose -g "$name" "$@" -
+	ctl "$i" propose -g "$name" --batch 1 "$@" -
 }
 
 # load NAME I...: keeps proposing on these nodes until unload, ignoring errors. The rate is a few

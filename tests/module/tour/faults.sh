@@ -60,7 +60,7 @@ signal() {
 inject() { peek "$1" || fail "node $1 has no fault hooks"; echo "${*:2}" >"$peeked/fault"; }
 
 # fill I N: proposes $FILLER N times on node I.
-fill() { yes "$FILLER" | head -n "$2" | ctl "$1" propose -q -t 10s - 2>"$TMP/fill"; }
+fill() { yes "$FILLER" | head -n "$2" | ctl "$1" propose -q -t 10s --batch 1 - 2>"$TMP/fill"; }
 
 # --- Faults ------------------------------------------------------------------
 

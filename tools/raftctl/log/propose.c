@@ -25,7 +25,7 @@ struct propose_args {
 	uint64_t client_serial;
 	uint32_t timeout_ms;
 	unsigned int jobs;
-	unsigned int batch;
+	unsigned int batch;	/* 0: automatic */
 	bool result;
 	bool lines;
 	bool keep_newline;
@@ -37,12 +37,23 @@ struct propose_args {
 };
 
 /*
+ * The bytes of stdin that have been read, but not taken yet. Their size also limits an automatic
+ * batch, so that a small log can be compacted between two batches.
+ */
+struct input {
+	char data[65536];
+	size_t start, end;
+	bool ended;
+};
+
+/*
  * State shared by the job threads. A thread that waits for stdin holds only @input, so the others
  * can still report their outcomes. @lock protects all fields after it.
  */
 struct feeder {
 	const struct propose_args *args;
 	pthread_mutex_t input;
+	struct input ahead;	/* protected by @input */
 	uint64_t line;		/* number of the last line read; protected by @input */
 	bool in_long_line;	/* the end of that line is still unread; protected by @input */
 	pthread_mutex_t lock;
@@ -206,30 +217,47 @@ static bool ended(struct feeder *f, int code, bool stop)
 	return ret;
 }
 
-/* Like getline() on stdin, but stops after LINE_KEPT bytes. At the end, errno is 0. */
-static ssize_t line_read(char **line, size_t *size)
+/* Can a whole line be taken without waiting for stdin? */
+static bool line_is_ready(const struct input *in)
 {
-	size_t len = 0, room;
-	char *larger;
+	return memchr(in->data + in->start, '\n', in->end - in->start);
+}
 
-	do {
-		room = MIN(len + 128, LINE_KEPT - len) + 1;
-		if (*size < len + room) {
-			larger = realloc(*line, len + room);
+/* Like getline() on stdin, but stops after LINE_KEPT bytes. At the end, errno is 0. */
+static ssize_t line_read(struct input *in, char **line, size_t *size)
+{
+	const char *from, *newline = NULL;
+	size_t len = 0, part;
+	char *larger;
+	ssize_t n;
+
+	while (!newline && len < LINE_KEPT && !in->ended) {
+		if (in->start == in->end) {
+			n = read(STDIN_FILENO, in->data, sizeof(in->data));
+			/* After an error, the line may be incomplete. It must not be proposed. */
+			if (n < 0)
+				return -1;
+			in->start = 0;
+			in->end = n;
+			in->ended = !n;
+			continue;
+		}
+		from = in->data + in->start;
+		part = MIN(in->end - in->start, LINE_KEPT - len);
+		newline = memchr(from, '\n', part);
+		if (newline)
+			part = newline + 1 - from;
+		if (*size < len + part) {
+			larger = realloc(*line, len + part);
 			if (!larger)
 				return -1;
 			*line = larger;
-			*size = len + room;
+			*size = len + part;
 		}
-		/* A line may contain null bytes, so only the last one marks the end. */
-		memset(*line + len, ' ', room);
-		if (!fgets(*line + len, room, stdin))
-			break;
-		len = (char *)memrchr(*line + len, '\0', room) - *line;
-	} while ((*line)[len - 1] != '\n' && len < LINE_KEPT);
-	/* After an error, the line may be incomplete. It must not be proposed. */
-	if (ferror(stdin))
-		return -1;
+		memcpy(*line + len, from, part);
+		in->start += part;
+		len += part;
+	}
 	errno = 0;
 	return len ? (ssize_t)len : -1;
 }
@@ -247,7 +275,7 @@ static ssize_t line_take(struct feeder *f, char **line, size_t *size,
 
 	pthread_mutex_lock(&f->input);
 	while (skipping && !ended(f, CTL_OK, false)) {
-		len = line_read(line, size);
+		len = line_read(&f->ahead, line, size);
 		if (len < 0 && errno) {
 			ctl_warn("stdin: %s", strerror(errno));
 			code = CTL_FAILED;
@@ -319,6 +347,18 @@ struct job {
 	bool odd;
 };
 
+/*
+ * Should a batch of @n lines get another? An automatic batch takes the lines that are ready. The
+ * first line goes alone, so that a missing quorum or a broken stdout affects no other line.
+ */
+static bool batch_has_room(const struct feeder *f, unsigned int n)
+{
+	if (f->args->batch)
+		return n < f->args->batch;
+	return !n || (f->args->jobs == 1 && n < RAFT_BATCH_MAX && f->line > 1 &&
+		      line_is_ready(&f->ahead));
+}
+
 /* Read one batch. Stop at a line of invalid length, which would fail the whole batch. */
 static unsigned int lines_take(struct feeder *f, struct job *j)
 {
@@ -327,7 +367,7 @@ static unsigned int lines_take(struct feeder *f, struct job *j)
 	ssize_t len;
 
 	j->odd = false;
-	for (n = 0; n < f->args->batch; n++) {
+	for (n = 0; batch_has_room(f, n); n++) {
 		len = line_take(f, &j->text[n], &j->size[n], &j->number[n]);
 		if (len < 0)
 			break;
@@ -389,7 +429,8 @@ static void *job_run(void *arg)
 			line_propose(f, fd, &j, 0);
 		else if (n)
 			lines_propose(f, fd, &j, n);
-		if (j.odd)
+		/* With several jobs, a stop may only mean that another has read all of stdin. */
+		if (j.odd && (f->args->jobs > 1 || !ended(f, CTL_OK, false)))
 			line_propose(f, fd, &j, n);
 	}
 	for (i = 0; i <= RAFT_BATCH_MAX; i++)
@@ -594,7 +635,7 @@ static int words_read(int argc, char **argv, struct propose_args *args)
 /* Return: an exit code; CTL_UNKNOWN if the outcome of any command is unknown. */
 static int ctl_propose(int argc, char **argv)
 {
-	struct propose_args args = { .jobs = 1, .batch = 1 };
+	struct propose_args args = { .jobs = 1 };
 	int n = words_read(argc, argv, &args);
 
 	if (n < 0)
@@ -633,7 +674,8 @@ const struct ctl_command ctl_propose_command = {
 		"--keep-newline      the newline is part of the command\n"
 		"--stdin             all of stdin is one command\n"
 		"-J, --jobs N        propose N lines at a time, in no order\n"
-		"-b, --batch N       propose N lines in one call, in their order\n"
+		"-b, --batch N       propose N lines in one call, in their order; by\n"
+		"                    default, the lines that are ready\n"
 		"-k, --keep-going    do not stop at the first line that fails\n"
 		"-q, --quiet         print no indexes\n"
 		"-j, --json          an object per command and line\n"

@@ -24,7 +24,7 @@ soak_proposer() {
 		n=$(((k + p) % 3 ? 40 : 1500))
 		lines "p$p-$k" $n >"$TMP/in.$p"
 		# Call nsenter directly instead of the ns() helper, so that $! is raftctl's own pid.
-		nsenter "--net=/run/netns/n$i" stdbuf -oL "$RAFT_TOOLS/raftctl" propose -g g - \
+		nsenter "--net=/run/netns/n$i" stdbuf -oL "$RAFT_TOOLS/raftctl" propose -g g --batch 1 - \
 			<"$TMP/in.$p" >"$TMP/out.$p" 2>>"$TMP/err.$p" &
 		pid=$!
 		# The pid of a child cannot be reused before we wait for it.
