@@ -29,6 +29,11 @@ int flock(int fd, int op)
 	meanwhile = NULL;
 	if (run)
 		run();
+	/* As on NFS, an exclusive lock needs a descriptor that can write. */
+	if (op & LOCK_EX && (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY) {
+		errno = EBADF;
+		return -1;
+	}
 	return (int)syscall(SYS_flock, fd, op);
 }
 
@@ -123,9 +128,11 @@ static void read_test(void)
 	ok(!truncate(path, 2 * MIB) && !raft_logfile_read(&log, path) &&
 	   log.size == 2 * MIB && write(log.fd, "x", 1) < 0,
 	   "read: for reading only");
-	ok(raft_logfile_open(&other, path, MIB) == -EBUSY &&
-	   raft_logfile_read(&other, path) == -EBUSY, "read: locked");
+	ok(raft_logfile_open(&other, path, MIB) == -EBUSY, "read: keeps a node away");
 	close(log.fd);
+	ok(!raft_logfile_open(&other, path, MIB) && raft_logfile_read(&log, path) == -EBUSY,
+	   "read: refuses the log of a node");
+	close(other.fd);
 	ok(raft_logfile_read(&log, "/dev/null") == -ENXIO, "read: a device");
 }
 
