@@ -28,7 +28,7 @@ HOSTFLAGS := -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Wmissing-prototypes \
 INCLUDES := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
 
 .PHONY: all module programs tools help install modules_install tools-install etcd-install \
-	dkms-install uninstall html deb deb-module rpm clean distclean FORCE
+	dkms-install upgrade-check uninstall html deb deb-module rpm clean distclean FORCE
 # The programs come first, because they also build without kernel headers.
 all: programs module
 
@@ -62,6 +62,9 @@ INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MAN
 INSTALL_PARTS := $(if $(filter command,$(origin PARTS)),$(PARTS),tools library library_dev python_package)
 
 install: modules_install tools-install
+modules_install tools-install etcd-install dkms-install: upgrade-check
+upgrade-check:
+	@[ -n "$(DESTDIR)" ] || [ ! -e "$(SBINDIR)/raftctl" ] || tools/dist/upgrade-check.sh upgrade
 MODULE_KVER = $$(PATH=$$PATH:/sbin modinfo -F vermagic $(B)/module/raft.ko | cut -d' ' -f1)
 modules_install: module
 	@kver=$(MODULE_KVER); set -e; \

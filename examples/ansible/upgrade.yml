@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
 # Upgrades the hosts of the inventory group "raft" one at a time, and REBOOTS each to load the new module:
 #
-#   ansible-playbook -i HOSTS upgrade.yml -e '{"raft_install": "apt-get install -y --only-upgrade /root/deb/*.deb"}'
+#   ansible-playbook -i HOSTS upgrade.yml \
+#     -e '{"raft_install": "apt-get install -y --only-upgrade /root/deb/*_0.10*.deb"}'
 #
+# Name the new version in that command, because apt would otherwise prefer older packages in the folder.
 # First read the notes for your version, copy the packages to each host, and take a backup.
 # If it stops, run it again once all hosts are up: it reboots no host that is done. If apt was interrupted,
 # first run dpkg --configure -a there. The playbook needs restart.yml beside it, and takes its variables too.

@@ -6,6 +6,7 @@
 # vip_manager.py, and moving and slip run patroni_moving.py. TAP on stdout.
 #
 # The packages are only unpacked, because installing them would start servers on the host.
+# "patroni.sh fetch" prints their folder.
 # machine: um -m 2048 -t 3000
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -55,12 +56,14 @@ guest() {
 
 case ${1:-} in
 guest) packages=$PACKAGES guest "${@:2}"; exit ;;
-solo | um | stock | stuck | vip | moving | slip) ;;
+fetch | solo | um | stock | stuck | vip | moving | slip) ;;
 *) die "solo, um, stock, stuck, vip, moving or slip?" ;;
 esac
 cd "$top"
 [ -e "$packages/usr/bin/patroni" ] || fetch
-if [ "$1" = solo ]; then
+if [ "$1" = fetch ]; then
+	echo "$packages"
+elif [ "$1" = solo ]; then
 	make -s build/raft-etcd-solo
 	run patroni build/raft-etcd-solo
 elif [ "$1" = stuck ]; then

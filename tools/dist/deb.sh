@@ -31,6 +31,7 @@ if [ -n "$kdir" ]; then
 	tools/dist/module-install.sh "build/module-$kver/raft.ko" "$kdir" "$tree/raft.ko" >&2
 	sed -i "s/@PACKAGE@/$package/g; s/@KVER@/$kver/g" "$tree"/debian/module/*
 	mv "$tree"/debian/module/* "$tree/debian/"
+	{ cat tools/dist/upgrade-check.sh; echo '#DEBHELPER#'; } >"$tree/debian/preinst"
 fi
 cat >"$tree/debian/changelog" <<END
 $source ($version) unstable; urgency=medium
