@@ -59,7 +59,8 @@ t_upgrade() {
 	for i in web store; do
 		substitute "raftctl checkconf $i --strict" check_files "the same, with the old module's groups in /sys/class/raft"
 	done
-	substitute 'apt install --only-upgrade ./*_0.10*.deb' install_packages "today's programs replace the last release's, and raft-etcd restarts"
+	substitute "apt install --only-upgrade ./*_$("$TOP/tools/dist/version.sh" --number)*.deb" install_packages \
+		"today's programs replace the last release's, and raft-etcd restarts"
 	substitute 'rmmod raft' unload_module "both modules are loaded, and the machine's unused /dev/raft changes to today's"
 	for i in web store; do
 		at 1 "mkdir -p /var/backups; $(grep -oP '# \Kraftctl backup .*' "$TOP/Documentation/runbooks/upgrade.rst" | sed "s/demo/$i/g")"

@@ -132,7 +132,9 @@ daemon_check() {
 	# shellcheck disable=SC2046 # the arguments that matter here have no blanks
 	set -- $(tr '\0=' '  ' <"/proc/$pid/cmdline")
 	[ "${2:-}" != import ] || return 0
-	case " $* " in *' -u'* | *' --u'*) starter=0 ;; *) starter=$(awk '/^Uid/ { print $3 }' "/proc/$pid/status") ;; esac
+	# A child process may have ended by now.
+	starter=$(awk '/^Uid/ { print $3 }' "/proc/$pid/status" 2>/dev/null) || return 0
+	case " $* " in *' -u'* | *' --u'*) starter=0 ;; esac
 	allowed=$(tr '\0' '\n' <"/proc/$pid/environ" | allowed_in -) where="the daemon's environment, and restart it"
 	# A unit reads its files again when the upgrade restarts it.
 	if unit=$(grep -o -m 1 'raft-etcd@[^/]*\.service' "/proc/$pid/cgroup"); then
