@@ -86,8 +86,8 @@ clients() {
 	[ "$(printf '\1\0' | od -An -td2)" -ne 1 ] || loopback='^(......7F|01000000)'
 	cat "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2>/dev/null | awk -v server="$loopback:$(printf %04X "$2")" '
 		# The last four bytes of an address, and the port. A mapped address then equals its IPv4 address.
-		function end(address) { return substr(address, length(address) - 12) }
-		$4 == "01" { uid[end($2), end($3)] = $8; if (end($2) ~ server) wanted[end($3), end($2)] }
+		{ near = substr($2, length($2) - 12); far = substr($3, length($3) - 12) }
+		$4 == "01" { uid[near, far] = $8; if (near ~ server) wanted[far, near] }
 		END { for (pair in wanted) print (pair in uid) ? uid[pair] : "*" }' | sort -u
 }
 
