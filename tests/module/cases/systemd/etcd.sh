@@ -12,27 +12,27 @@ store_machine() {
 	at 1 'mount -t tmpfs none /etc/default'
 }
 etcd_defaults() { printf '%s\n' "$@" | at 1 'cat >/etc/default/raft-etcd'; }
-is_ready() { ns 1 curl -sf "http://127.0.0.1:${1:-2379}/readyz" >/dev/null; }
-has_key() { ns 1 curl -sf -d '{"key":"demo"}' "http://127.0.0.1:${1:-2379}/v3/kv/range" | grep -q '"kvs"'; }
+is_ready() { ns 1 curl -sf "http://127.0.0.1:$1/readyz" >/dev/null; }
+has_key() { ns 1 curl -sf -d '{"key":"demo"}' "http://127.0.0.1:$1/v3/kv/range" | grep -q '"kvs"'; }
 put_as() {
 	ns 1 setpriv --reuid "$1" --regid 9 --clear-groups \
-		curl -qs -o /dev/null -w '%{http_code}' -d '{"key":"demo"}' "${@:2}" http://127.0.0.1:2379/v3/kv/put
+		curl -qs -o /dev/null -w '%{http_code}' -d '{"key":"demo"}' http://127.0.0.1:2379/v3/kv/put
 }
 
 t_etcd_second_instance() {
 	demo 1
 	at 1 'raftctl create prod --log-size 1M --force >/dev/null; systemctl enable --now raft-etcd@demo'
-	until_true is_ready
+	until_true is_ready 2379
 	is "$(put_as 0)" 200 "a write"
 	unit_file 1 raft-etcd@prod.service.d/limit.conf '[Service]' TasksMax=100
 	at 1 'systemctl stop raft-etcd@demo'
 	refused 1 failed systemd_on 1 'systemctl enable --now raft-etcd@prod'
 	sleep 3
-	! is_ready || fail "the second instance has taken the port of the stopped first one"
+	! is_ready 2379 || fail "the second instance has taken the port of the stopped first one"
 	journal 1 -u raft-etcd@prod | grep -m 1 'raft-etcd@demo.service has the same port'
 	restart_machine 1
-	until_true is_ready
-	has_key || fail "another store is behind the port after a reboot"
+	until_true is_ready 2379
+	has_key 2379 || fail "another store is behind the port after a reboot"
 
 	unit_file 1 raft-etcd@prod.service.d/own.conf '[Service]' 'Environment=OPTIONS=--memory=8M'
 	refused 1 failed systemd_on 1 'systemctl restart raft-etcd@prod'
@@ -42,7 +42,8 @@ t_etcd_second_instance() {
 	unit_file 1 raft-etcd@prod.service.d/own.conf '[Service]' 'Environment=OPTIONS=--listen=127.0.0.1:2479'
 	at 1 'systemctl restart raft-etcd@prod'
 	until_true is_ready 2479
-	has_key && ! has_key 2479 || fail "the two ports do not have their own stores"
+	has_key 2379 || fail "the first port has lost its store"
+	! has_key 2479 || fail "the second port has the first one's store"
 }
 t "a second raft-etcd@ never gets the first one's port, and works with a port of its own" t_etcd_second_instance 1
 
@@ -74,13 +75,13 @@ t_etcd_patroni_guide() {
 	store_machine
 	etcd_defaults "$line"
 	at 1 'systemctl enable --now raft-etcd@demo'
-	until_true is_ready
+	until_true is_ready 2379
 	is "$(put_as postgres) $(put_as 4321)" "200 403" "postgres, and another user"
 
 	# systemd drops a line with export.
 	etcd_defaults 'export OPTIONS="--password-file /etc/raft/demo.password"'
 	at 1 'systemctl restart raft-etcd@demo'
-	until_true is_ready
+	until_true is_ready 2379
 	is "$(put_as postgres) $(put_as 0)" "403 200" "postgres and root, after the options were lost"
 
 	unit_file 1 raft-etcd@demo.service.d/sandbox.conf '[Service]' 'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX'
