@@ -51,10 +51,14 @@ static int connect_to(const char *group)
 	return error;
 }
 
-/* The command is empty or too long, the group's name is invalid, or this node is a witness. */
+/*
+ * The command is empty or too long, the group's name is invalid, this node is a witness, or the
+ * number was used for another command or by another process.
+ */
 static bool is_permanent(int error)
 {
-	return error == -EMSGSIZE || error == -EINVAL || error == -EOPNOTSUPP;
+	return error == -EMSGSIZE || error == -EINVAL || error == -EOPNOTSUPP ||
+	       error == -EEXIST || error == -ECHILD;
 }
 
 static void propose(const char *group, const char *command, size_t len)

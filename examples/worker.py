@@ -3,9 +3,8 @@
 """worker.py FOLDER NAME GROUP - draws tickets from desk.py, and handles each once, despite crashes.
 
 Each worker needs its own FOLDER and NAME.  Its work is to add the ticket to a database in FOLDER,
-which also stores its session."""
+which also has the file with its session."""
 
-import fcntl
 import sqlite3
 import sys
 from pathlib import Path
@@ -29,12 +28,9 @@ def handle(db: sqlite3.Connection, ticket: str, history: int) -> None:
     db.execute("INSERT INTO handled VALUES(?, ?)", [ticket, history])
 
 
-def work(node: raftko.BlockingNode, db: sqlite3.Connection, name: str) -> NoReturn:
-    def store(data: bytes) -> None:
-        db.execute("UPDATE session SET data = ?", [data])
-
-    stored, = db.execute("SELECT data FROM session").fetchone()
-    session = raftko.BlockingSession(node, store=store, resume=stored)
+def work(node: raftko.BlockingNode, db: sqlite3.Connection, name: str, file: Path) -> NoReturn:
+    old, = db.execute("SELECT data FROM session").fetchone()  # where version 0.10 has left it
+    session = raftko.BlockingSession(node, store=file, resume=old)
     verb = "last"  # The previous run may have drawn a ticket that it did not handle.
     while True:
         try:
@@ -52,15 +48,10 @@ def work(node: raftko.BlockingNode, db: sqlite3.Connection, name: str) -> NoRetu
 
 def main(folder: Path, name: str, group: str) -> NoReturn:
     folder.mkdir(exist_ok=True)
-    with open(folder / "lock", "w") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            sys.exit(f"worker.py: another worker uses {folder}")
-        db = sqlite3.connect(folder / "worker.db", isolation_level=None)  # commits each statement
-        db.executescript(SCHEMA)
-        with raftko.BlockingNode(group=group) as node:
-            work(node, db, name)
+    db = sqlite3.connect(folder / "worker.db", isolation_level=None)  # commits each statement
+    db.executescript(SCHEMA)
+    with raftko.BlockingNode(group=group) as node:
+        work(node, db, name, folder / "session")
 
 
 if __name__ == "__main__":

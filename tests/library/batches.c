@@ -65,21 +65,15 @@ static void a_failed_batch_reports_nothing(void)
 	CHECK(is(&answers[0].reply, RAFTKO_UNKNOWN, -ENOSPC));
 }
 
-static void count_warning(void *state, const char *message)
-{
-	CHECK(strstr(message, "without raftko_resume()"));
-	((struct sum *)state)->warnings++;
-}
-
-static void a_replay_without_resume_warns(void)
+static void a_replay_without_resume_fails(void)
 {
 	use_commit(0);
-	machine.warn = count_warning;
-	CHECK(!settle(start_batch("2")) && !nodes[1].warnings);
+	CHECK(!settle(start_batch("2")) && commits == 1);
 	answers[0].calls = 0;
-	CHECK(!settle(start(1)) && call(nodes[1].r, "1", 0, 0) == 8 && nodes[1].warnings == 1);
+	CHECK(settle(start(1)) == -EINVAL && commits == 1);
+	CHECK(strstr(raftko_why(nodes[1].r), "without raftko_resume()"));
 	CHECK(!raftko_resume(start(2), &(struct raftko_position){}));
-	CHECK(!settle(nodes[2].r) && nodes[2].sum == 8 && !nodes[2].warnings);
+	CHECK(!settle(nodes[2].r) && nodes[2].sum == 7);
 }
 
 static bool is_at(struct raftko *r, uint64_t index, uint64_t parts)
@@ -153,7 +147,7 @@ void test_batches(void)
 {
 	RUN(results_follow_one_commit);
 	RUN(a_failed_batch_reports_nothing);
-	RUN(a_replay_without_resume_warns);
+	RUN(a_replay_without_resume_fails);
 	RUN(a_failed_command_is_not_committed);
 	RUN(the_position_excludes_a_failed_packed_command);
 	RUN(a_slow_command_ends_the_turn);

@@ -177,14 +177,23 @@ def test_a_commit_without_batch_loses_no_rows():
         assert saved.total == 3
 
 
-def test_batch_without_resume_warns():
+def test_batch_without_resume_is_refused():
     def machine():
         return total_with(commit=lambda *_: None)
 
-    for options, count in ({}, 1), ({"resume": None}, 0), ({"twin": machine()}, 0):
-        with warnings() as seen:
-            raftko.BlockingNode(machine(), "total", batch=True, **options)
-        assert len(seen) == count and all("without resume" in text for text in seen)
+    with raises(ValueError, "without resume"):
+        raftko.BlockingNode(machine(), "total", batch=True)
+    for options in {"resume": None}, {"twin": machine()}:
+        raftko.BlockingNode(machine(), "total", batch=True, **options)
+
+
+def test_a_commit_without_batch_stores_each_position():
+    group, stored = raftko.TestGroup(1), []
+    machine = total_with(commit=lambda _, position: stored.append(position))
+    with warnings(), blocking(group, 1, machine, resume=None) as node:
+        for count in 1, 2:
+            node.propose(b"1")
+            assert len(stored) == count and stored[-1] == node.position()
 
 
 def test_a_commit_that_is_not_the_hook_is_left_alone():

@@ -62,7 +62,8 @@ def test_a_rollback_undoes_only_its_own_write():
 
 def test_a_deferred_key_refuses_only_its_own_write():
     with service("""PRAGMA foreign_keys = ON;
-                    CREATE TABLE IF NOT EXISTS t(v REFERENCES notes DEFERRABLE INITIALLY DEFERRED);""",
+                    CREATE TABLE IF NOT EXISTS t(v REFERENCES notes
+                                                 DEFERRABLE INITIALLY DEFERRED);""",
                  put="INSERT INTO t VALUES(:v)",
                  both="INSERT INTO t VALUES(1); INSERT INTO notes(text) VALUES('; ')") as post:
         assert post("/put?v=1")[0] == 400 and post("/both")[0] == 200
@@ -80,11 +81,13 @@ def test_no_value_stops_a_replica():
     with service("""CREATE TABLE IF NOT EXISTS t(v); CREATE INDEX IF NOT EXISTS day ON t(date(v));
                     CREATE VIRTUAL TABLE IF NOT EXISTS words USING fts5(w);""",
                  put="INSERT INTO t VALUES(:v)", doc="INSERT INTO t VALUES(json(:v))",
-                 abs="SELECT abs(0 + :v)", blob="SELECT length(zeroblob(:v)), length(randomblob(:v))",
+                 abs="SELECT abs(0 + :v)",
+                 blob="SELECT length(zeroblob(:v)), length(randomblob(:v))",
                  find="SELECT * FROM words(:v)", bytes="SELECT x'ff', CAST(x'ff' AS TEXT)",
                  at="INSERT INTO notes VALUES(:v, '')") as post:
-        for url in ("/doc?v=[1,", f"/abs?v={-2**63}", "/blob?v=2000000000", "/blob?v=x", "/put?v=NOW",
-                    "/put?v=now%00", "/find?v=other:x", '/find?v="', f"/at?v={2**63 - 1}", "/at?v=x"):
+        for url in ("/doc?v=[1,", f"/abs?v={-2**63}", "/blob?v=2000000000", "/blob?v=x",
+                    "/put?v=NOW", "/put?v=now%00", "/find?v=other:x", '/find?v="',
+                    f"/at?v={2**63 - 1}", "/at?v=x"):
             assert post(url)[0] == 400, url
         assert post("/bytes") == (200, [["ff", "\ufffd"]]) and post(f"/at?v={2**62}")[0] == 200
         for url in "/doc?v=[1]", "/put?v=2027-01-05", "/blob?v=5", "/find?v=x", "/add?text=now":
@@ -113,7 +116,8 @@ def test_the_time_and_random_numbers_are_equal():
         for url in "/bare", "/zone?v=localtime", "/count":
             assert "would differ between the replicas" in post(url)[1], url
     one, two, _ = rows(2)
-    assert one[::3] == ("1971-01-01 00:01:01", "1971-01-02") and one[1] != two[1] and one[2] != two[2]
+    assert one[::3] == ("1971-01-01 00:01:01", "1971-01-02")
+    assert one[1] != two[1] and one[2] != two[2]
 
 
 def test_the_last_rowid_does_not_depend_on_earlier_writes():
@@ -124,9 +128,10 @@ def test_the_last_rowid_does_not_depend_on_earlier_writes():
 
 
 def test_an_unsafe_program_does_not_start():
-    for why, schema, write in (("move this to WRITES", "/* x */ insert INTO notes VALUES(1, '');", ""),
-                               ("CURRENT_TIMESTAMP", "CREATE TABLE t(v DEFAULT (date('now')));", ""),
-                               ("cannot have COMMIT", "", "DELETE FROM notes; COMMIT")):
+    for why, schema, write in (
+            ("move this to WRITES", "/* x */ insert INTO notes VALUES(1, '');", ""),
+            ("CURRENT_TIMESTAMP", "CREATE TABLE t(v DEFAULT (date('now')));", ""),
+            ("cannot have COMMIT", "", "DELETE FROM notes; COMMIT")):
         with program(schema, put=write), raises(sqlite3.Error, why):
             notes.Database(Path("1"), raftko.TestGroup(1).node(1))
     with service("""CREATE TABLE IF NOT EXISTS t(v DEFAULT 'now'); -- INSERT; a comment

@@ -75,7 +75,7 @@ def test_load_and_commit_must_finish_too():
     with raises(OSError, r"load\(\) must finish"):
         total_after_restart(save_five(), load=lambda *_: coroutine())
     with raises(OSError, r"commit\(\) must finish"):
-        save_five(machine=total_with(commit=lambda *_: Future()), batch=True)
+        save_five(machine=total_with(commit=lambda *_: Future()), batch=True, resume=None)
 
 
 def test_a_finished_future_is_accepted():

@@ -42,7 +42,8 @@ class World:
         self.example, self.group, self.said = example, raftko.TestGroup(3), io.StringIO()
         self.db = sqlite3.connect(":memory:", isolation_level=None, factory=Database)
         self.db.executescript(worker.SCHEMA)
-        Path("state").unlink(missing_ok=True)
+        for file in "state", "session":
+            Path(file).unlink(missing_ok=True)
         self.start_desk()
 
     def start_desk(self):
@@ -65,7 +66,7 @@ class World:
         with raftko.BlockingNode(group=self.group.node(1)) as client:
             client.run = pause
             with contextlib.redirect_stderr(self.said), raises(Crash, ""):
-                self.example.work(client, self.db, "w")
+                self.example.work(client, self.db, "w", Path("session"))
 
     def through(self, fault, repair):
         """One command of the worker meets the fault, and times out."""

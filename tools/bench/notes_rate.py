@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
-"""notes_rate.py [FOLDER...] - writes per second of the notes.py in each FOLDER, by default examples/.
+"""notes_rate.py [FOLDER...] - writes per second of the notes.py in each FOLDER, or in examples/.
 
 64 clients write over HTTP to one replica, whose log is in memory.  Its database is on tmpfs, and
 strace delays each flush by 1 ms.  The folders take turns, so that a busy host slows all alike."""

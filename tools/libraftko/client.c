@@ -80,7 +80,7 @@ static bool number_was_taken(struct raftko *r, const struct raft_ioc_propose *ca
 {
 	const struct raft_record *record;
 
-	if (!call->client || !(q->options.flags & (RAFTKO_SAME_COMMAND | RKO_FIRST_ATTEMPT)))
+	if (!call->client)
 		return false;
 	if (!rko_is_client(r) && rko_propose_is_new(q))
 		return true;
@@ -100,7 +100,7 @@ static struct raftko_reply reply_of(struct raftko *r, const struct rko_job *job,
 	struct raftko_reply reply = { RAFTKO_DONE, 0, call->index };
 
 	if (number_was_taken(r, call, q))
-		return (struct raftko_reply){ RAFTKO_NOT_DONE, -EEXIST };
+		return rko_session_conflict(q);
 	if (call->result_state == RAFT_RESULT_GIVEN) {
 		reply.result = job->memory;
 		reply.len = call->result_len;

@@ -184,8 +184,9 @@ int rko_start(struct raftko *r)
 	 * nothing to read, such as a new leader or a rejected proposal.
 	 */
 	watch(r, r->dev, rko_is_client(r) ? EPOLLOUT : EPOLLIN | EPOLLOUT | EPOLLPRI);
+	/* A real node may have a new log, and get the commands of a stored state only later. */
 	if (!r->error && !rko_status_refresh(r))
-		r->replay_end = r->status.last;
+		r->replay_end = r->log->blocks ? UINT64_MAX : r->status.last;
 	return r->error;
 }
 

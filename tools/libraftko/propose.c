@@ -44,9 +44,9 @@ static bool answer_retry(struct raftko *r, struct rko_request *q)
 
 	if (!kept || kept->number != q->options.number)
 		return false;
-	if (rko_propose_is_new(q) || (q->options.flags & RAFTKO_SAME_COMMAND && kept->digest &&
-				      kept->digest != rko_session_digest(q->data, q->len)))
-		rko_request_end(r, q, (struct raftko_reply){ RAFTKO_NOT_DONE, -EEXIST });
+	if (rko_propose_is_new(q) ||
+	    (kept->digest && kept->digest != rko_session_digest(q->data, q->len)))
+		rko_request_end(r, q, rko_session_conflict(q));
 	else
 		rko_request_end(r, q, (struct raftko_reply){
 			RAFTKO_DONE, 0, kept->index, kept->data, kept->len });

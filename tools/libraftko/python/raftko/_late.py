@@ -25,7 +25,7 @@ from ._streams import RIGHT_WAY, Writer
 POLL = 0.01
 SETTLE = 0.05  # seconds for an awaited pool to drop its arguments
 GRACE = 0.5  # seconds that a kept stream is watched for a late write
-THREAD_GRACE = 4  # the same while a thread runs that began during the save
+THREAD_GRACE = 4  # the same while the program has other threads
 WRONG_GUESSES = 3
 IDLE_SHARE = 0.02  # of a CPU, that waiting threads may use
 UNFINISHED = f"a thread or task may still be writing the snapshot, so it is discarded: {RIGHT_WAY}"
@@ -87,7 +87,6 @@ class Output:
         self._raw, self._machine, self._experience = raw, machine, experience
         self._in_child, self._can_retry = in_child, can_retry
         self._streams = [io.BufferedWriter(raw)]
-        self._threads = set(threading.enumerate())
         self._has_tasks = not in_child and bool(asyncio._get_running_loop())
         self._wrappers: list[weakref.ref[io.IOBase]] = []
         self._suspect = self._distrusted = self._lacks_trailer = False
@@ -178,9 +177,10 @@ class Output:
         return is_handed_over(self._streams, self._machine, self._in_child, threads)
 
     def _has_thread(self) -> bool:
-        """A new thread may reach the stream through the state machine."""
+        """Another thread of the program may reach the stream through the state machine."""
         return any(not thread.name.startswith(("raftko", "ThreadPoolExecutor"))
-                   for thread in set(threading.enumerate()) - self._threads)
+                   for thread in threading.enumerate()
+                   if thread not in (threading.main_thread(), threading.current_thread()))
 
     def _tolerating_a_writer(self) -> contextlib.suppress:
         """Another thread may close a stream at any moment."""

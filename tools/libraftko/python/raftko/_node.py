@@ -81,7 +81,7 @@ class Node(Handle):
 
         The command of a cancelled task may still be applied.  With result=False, a client does
         not wait for the node's state machine.  With history, a session of another history() is
-        refused.  With same_command, so is a number under which this node knows other bytes."""
+        refused.  Other bytes under a used number raise Unknown, or with same_command NotDone."""
         request = _proposal(command, session, number, history, timeout, result, same_command)
         return (await self._request(request)).result
 

@@ -13,6 +13,7 @@ import asyncio
 import contextlib
 import errno
 import functools
+import os
 import struct
 import threading
 import time
@@ -27,6 +28,7 @@ from ._handle import Handle, Request, as_bytes, log
 from ._native import INDEX_ONLY, lib
 from ._node import Attempt, BlockingNode, Node
 from ._reservation import reservations
+from ._store import session_file
 from ._types import NoResult, NotDone, Unknown
 
 AnyNode = TypeVar("AnyNode", bound=Handle)
@@ -63,19 +65,25 @@ class Proposal:
 class BaseSession(Generic[AnyNode]):
     def __init__(self, node: AnyNode, *others: AnyNode, id: int = 0, number: int = 0,
                  retry_after: float = 5, history: int = 0,
-                 store: Callable[[bytes], object] | None = None,
+                 store: str | os.PathLike[str] | Callable[[bytes], object] | None = None,
                  resume: bytes | None = None) -> None:
         """Each attempt takes at most retry_after seconds.  With several nodes, they take turns.
 
-        To survive a crash, pass store.  It gets some bytes before each command is sent, and must
-        replace the previous ones durably.  After the restart, pass the last bytes as resume.  If
-        the attribute command is then set, retry() completes that command and returns its result.
-        Each caller needs its own bytes: if they are stale or in use, new commands get a new
-        session.  retry() raises RuntimeError while another caller in this network namespace uses
-        them.  It cannot see a caller in another container, so flock() a file beside the bytes.
+        To survive a crash, pass a file's path as store.  The session continues from that file, or
+        from resume if there is no file yet.  Raises OSError while another process uses the file.
+        If the attribute command is set, retry() completes that command and returns its result.
+
+        store can also be a function.  It gets some bytes before each command is sent, and must
+        replace the previous ones durably.  Pass the last bytes as resume, and lock them against
+        other processes.  If they are stale or in use, new commands get a new session, and retry()
+        raises RuntimeError, but that check does not see a caller in another network namespace.
 
         id and history continue a session from node.session(); its next command is number + 1.
         Without history, the id may name the session of another caller after a restore."""
+        if isinstance(store, (str, os.PathLike)):
+            file = session_file(store)
+            store, stored = file.write, file.read()
+            resume = resume if stored is None else stored
         self.nodes = [node, *others]
         self.id, self.number, self.history = id, number, history
         self._retry_after, self._store, self._stored = retry_after, store, resume
