@@ -31,6 +31,7 @@
 #include "compat.h"
 #include "group/raft_group.h"
 #include "lib/payload.h"
+#include "file_replica.h"
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
 
@@ -60,7 +61,7 @@
  * @prefetch_error: [lock] error from @prefetch, reported by the next read that must not sleep
  * @unnamed: the file was attached without a name, and counts in @group->unnamed_files
  * @sessions: the file was attached with RAFT_ATTACH_SESSIONS; lockless
- * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
+ * @replica: for RAFT_ATTACH_STATE_MACHINE
  * @signs: RAFT_SIGN_* bits: ways in which the file's user has behaved like a state machine
  */
 struct raft_file {
@@ -81,7 +82,7 @@ struct raft_file {
 	int prefetch_error;
 	bool unnamed;
 	bool sessions;
-	bool machine;
+	struct raft_replica replica;
 	atomic_t signs;
 };
 
@@ -172,18 +173,27 @@ static int may_be_machine(struct file *file)
 }
 
 /* Handle RAFT_ATTACH_STATE_MACHINE for an attached file. */
-int raft_file_declare_machine(struct file *file)
+int raft_file_attach_replica(struct file *file, u64 id)
 {
 	struct raft_file *rf = file->private_data;
 
-	return may_be_machine(file) ?: raft_state_machine_attach(rf->group, &rf->machine);
+	return may_be_machine(file) ?: raft_state_machine_attach(rf->group, &rf->replica, id);
+}
+
+/* The user of this attached file has reported @index with RAFT_IOC_APPLIED. */
+void raft_file_note_applied(struct file *file, u64 index)
+{
+	struct raft_file *rf = file->private_data;
+
+	raft_state_machine_report(rf->group, &rf->replica, index);
+	raft_file_note_sign(file, RAFT_SIGN_APPLIES);
 }
 
 bool raft_file_is_machine(struct file *file)
 {
 	struct raft_file *rf = file->private_data;
 
-	return READ_ONCE(rf->machine);
+	return raft_replica_is_attached(&rf->replica);
 }
 
 /* Has the file's user declared itself a state machine, or behaved like one? */
@@ -191,7 +201,7 @@ bool raft_file_acts_as_machine(struct file *file)
 {
 	struct raft_file *rf = file->private_data;
 
-	return READ_ONCE(rf->machine) || atomic_read(&rf->signs);
+	return raft_replica_is_attached(&rf->replica) || atomic_read(&rf->signs);
 }
 
 /* Record @sign, a RAFT_SIGN_*: the user of this attached file behaves like a state machine. */
@@ -691,8 +701,8 @@ int raft_file_release(struct inode *inode, struct file *file)
 	raft_lookup_free(rf->lookup);
 	if (rf->unnamed)
 		atomic_dec(&rf->group->unnamed_files);
-	if (rf->machine)
-		raft_state_machine_detach(rf->group);
+	if (raft_replica_is_attached(&rf->replica) || atomic_read(&rf->signs) == RAFT_SIGN_BOTH)
+		raft_state_machine_detach(rf->group, &rf->replica);
 	if (rf->group) {
 		raft_watcher_end(&rf->group->watchers, &rf->watcher);
 		raft_gate_release(rf->group, file);

@@ -21,6 +21,7 @@
 
 #include "group/raft_group.h"
 #include "lib/payload.h"
+#include "file_replica.h"
 #include "raft_dev.h"
 
 static_assert(RAFT_SESSIONS_MAX == RAFT_MAX_CLIENTS);
@@ -481,7 +482,7 @@ long raft_ioctl_applied(struct file *file, void __user *arg)
 	if (!err)
 		err = applied_give(file, g, a.index, a.client, result);
 	if (!err)
-		raft_file_note_sign(file, RAFT_SIGN_APPLIES);
+		raft_file_note_applied(file, a.index);
 	raft_payload_put(result);
 	return err;
 }

@@ -24,11 +24,10 @@ static bool readable(const struct file *file)
 	       file->f_op->read_iter && !file->f_op->read;
 }
 
-/* While a state machine is attached, no other program may submit an empty snapshot. */
-static bool erases_state(struct file *file, const struct raft_group *g, const struct file *from)
+static bool erases_state(struct file *file, struct raft_group *g, const struct file *from)
 {
-	return !i_size_read(raft_file_host(from)) && READ_ONCE(g->machine.files) &&
-	       !raft_file_is_machine(file);
+	return !raft_file_is_machine(file) &&
+	       raft_state_machine_forbids(g, !i_size_read(raft_file_host(from)));
 }
 
 /*

@@ -203,7 +203,7 @@ static struct raft_group *netns_lookup(struct raft_netns *ns, const char *name)
 			return NULL;
 		found = g;
 	}
-	return found;
+	return !named && found && found->params.ioc.flags & RAFT_START_NAMED_ONLY ? NULL : found;
 }
 
 /**

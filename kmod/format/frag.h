@@ -20,6 +20,9 @@
 
 #define RAFT_FRAG_MAGIC		0x44544652	/* "RFTD", little-endian */
 
+/* The bits of a restored group's id that depend only on its name and on the old group's id. */
+#define RAFT_LINEAGE_MASK	0xffffffff00000000ULL
+
 #define RAFT_FRAG_ASK		0x01	/* the datagram is a struct raft_wire_ask */
 #define RAFT_FRAG_POLL		0x02	/* the last fragment of a burst; prompts an ASK */
 

@@ -86,7 +86,7 @@ static bool snapshot_is_under_way(const struct raft_group_priv *p)
 
 	if (!s || raft_snapshots_no_space(s) || p->policy.stuck)
 		return false;
-	return READ_ONCE(s->taking) || (s->wanted && READ_ONCE(p->g->machine.files) &&
+	return READ_ONCE(s->taking) || (s->wanted && !hlist_empty(&p->g->machine.replicas) &&
 					time_before64(get_jiffies_64(), p->full.since + SAVE_TIME));
 }
 

@@ -25,33 +25,98 @@ static void set_known(struct raft_group *g, bool known)
 		raft_wal_set_stateful(g->wal, known);
 }
 
+/* Is a program attached that has an id, and another one than @id? */
+static bool runs_other_program(struct raft_group *g, u64 id)
+{
+	struct raft_replica *other;
+
+	lockdep_assert_held(&g->pub_lock);
+	hlist_for_each_entry(other, &g->machine.replicas, node)
+		if (other->id && other->id != id)
+			return true;
+	return false;
+}
+
 /*
- * Register an open file as a state machine.  The file's flag *@attached prevents double counting.
- * Returns -ENOTEMPTY if retention is on.
+ * Register an open file as a state machine.  Returns -ENOTEMPTY if retention is on, and
+ * -EMEDIUMTYPE beside another program, because the snapshots of each would drop the other's state.
  */
-int raft_state_machine_attach(struct raft_group *g, bool *attached)
+int raft_state_machine_attach(struct raft_group *g, struct raft_replica *me, u64 id)
 {
 	int err = 0;
 
 	spin_lock(&g->pub_lock);
 	if (raft_settings_retain(&g->settings)) {
 		err = -ENOTEMPTY;
-	} else if (!*attached) {
-		if (!g->machine.files)
+	} else if (id && runs_other_program(g, id)) {
+		err = -EMEDIUMTYPE;
+	} else if (!raft_replica_is_attached(me)) {
+		if (hlist_empty(&g->machine.replicas)) {
+			atomic64_set(&g->machine.reported, 0);
 			raft_result_rewind(&g->requests->results);
-		WRITE_ONCE(*attached, true);
-		WRITE_ONCE(g->machine.files, g->machine.files + 1);
+		}
+		me->id = id;
+		hlist_add_head(&me->node, &g->machine.replicas);
 		set_known(g, true);
 	}
 	spin_unlock(&g->pub_lock);
 	return err;
 }
 
-void raft_state_machine_detach(struct raft_group *g)
+/*
+ * A file that was a replica, or had both signs of one, is closed.  Barriers go back to the fastest
+ * replica that remains.  If none does, a replica's progress stays until the next one attaches,
+ * because clients can still read its state on disk.  An undeclared program has no such moment, so
+ * its progress ends here.  May sleep.
+ */
+void raft_state_machine_detach(struct raft_group *g, struct raft_replica *me)
 {
+	bool declared = raft_replica_is_attached(me);
+	struct raft_replica *other;
+	u64 index = 0;
+
 	spin_lock(&g->pub_lock);
-	WRITE_ONCE(g->machine.files, g->machine.files - 1);
+	hlist_del_init(&me->node);
+	if (!declared)
+		atomic64_set(&g->machine.reported, 0);
+	if (!declared || !hlist_empty(&g->machine.replicas)) {
+		raft_result_rewind(&g->requests->results);
+		index = atomic64_read(&g->machine.reported);
+	}
+	hlist_for_each_entry(other, &g->machine.replicas, node)
+		index = max_t(u64, index, atomic64_read(&other->reported));
 	spin_unlock(&g->pub_lock);
+	raft_result_give(&g->requests->results, index, 0, NULL);
+}
+
+/*
+ * The file with @me has just reported @index.  If the file is no replica, the report counts for all
+ * replicas, because a program may use two files.  May sleep.
+ */
+void raft_state_machine_report(struct raft_group *g, struct raft_replica *me, u64 index)
+{
+	atomic64_t *reported = raft_replica_is_attached(me) ? &me->reported : &g->machine.reported;
+	s64 old = atomic64_read(reported);
+
+	while (old < index && !atomic64_try_cmpxchg(reported, &old, index))
+		;
+	/* A concurrent detach may have rewound the report, without seeing it here. */
+	if (raft_result_applied(&g->requests->results) < index)
+		raft_result_give(&g->requests->results, index, 0, NULL);
+}
+
+/*
+ * Would a snapshot from a file that is no replica replace a running replica's state?  A program
+ * without an id may take its snapshots through a second file, but not an empty one.
+ */
+bool raft_state_machine_forbids(struct raft_group *g, bool is_empty)
+{
+	bool forbids;
+
+	spin_lock(&g->pub_lock);
+	forbids = is_empty ? !hlist_empty(&g->machine.replicas) : runs_other_program(g, 0);
+	spin_unlock(&g->pub_lock);
+	return forbids;
 }
 
 /*
@@ -61,7 +126,7 @@ void raft_state_machine_detach(struct raft_group *g)
 void raft_state_machine_infer(struct raft_group *g, u32 signs)
 {
 	spin_lock(&g->pub_lock);
-	if (!raft_settings_retain(&g->settings) || signs == (RAFT_SIGN_POLLS | RAFT_SIGN_APPLIES))
+	if (!raft_settings_retain(&g->settings) || signs == RAFT_SIGN_BOTH)
 		set_known(g, true);
 	spin_unlock(&g->pub_lock);
 }
@@ -70,7 +135,7 @@ void raft_state_machine_infer(struct raft_group *g, u32 signs)
 void raft_state_machine_forget(struct raft_group *g)
 {
 	spin_lock(&g->pub_lock);
-	if (!g->machine.files)
+	if (hlist_empty(&g->machine.replicas))
 		set_known(g, false);
 	spin_unlock(&g->pub_lock);
 }

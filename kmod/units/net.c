@@ -11,6 +11,7 @@
 #include "net/group_mismatch.c"
 #include "net/gso.c"
 #include "net/keys.c"
+#include "net/lineage.c"
 #include "net/link.c"
 #include "net/moved.c"
 #include "net/offload.c"

@@ -57,7 +57,8 @@ AT(raft_ioc_start, state_gid, 192);
 AT(raft_ioc_start, keys, 200);	/* from here on version 5 */
 AT(raft_ioc_start, key_size, 212);
 
-SIZE(raft_ioc_name, 40);
+SIZE(raft_ioc_name, 48);
+AT(raft_ioc_name, machine, 40);
 
 SIZE(raft_ioc_propose, 80);
 AT(raft_ioc_propose, data, 8);

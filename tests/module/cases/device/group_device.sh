@@ -95,7 +95,13 @@ t_device_namesake() {
 	cp "$RAFT_TOOLS/raftctl" "$TMP"
 	chown 65534 /dev/raft-a/log
 	ns 1 setpriv --reuid 65534 "$TMP/raftctl" propose -g a unprivileged
-	is "$(raft_log a 1), $(host_log a)" "inner, outer unprivileged" "the logs"
+	# Unlike nsenter, this shows the namespace's groups in /sys.
+	refused 1 'has its own group' ip netns exec n1 setpriv --reuid 65534 "$TMP/raftctl" propose -g a stray
+	ctl 1 down a
+	ip netns exec n1 setpriv --reuid 65534 "$TMP/raftctl" propose -g a alone
+	ctl 1 start a --node 1 --peer 1=10.77.0.1:7000 --log "$TMP/namesake.log" --keys "$(raft_none_key)"
+	ctl 1 read a
+	is "$(raft_log a 1), $(host_log a)" "inner, outer unprivileged alone" "the logs"
 }
 t "in a namespace, a name means the host's group only to a program without /dev/raft" t_device_namesake 1
 

@@ -63,6 +63,7 @@ t_locks_without_raftctl() {
 	mounted ext4 96 -b 4096
 	cc -I"$TOP/uapi" -o "$TMP/start" "$TOP/examples/start.c"
 	cd /mnt/tfs || exit
+	echo none >demo.secret
 	ns 1 "$TMP/start" new 1 10.77.0.1
 	has_record_lock demo.log WRITE || fail "e4defrag would move the log"
 	has_record_lock demo.snap.0 READ || fail "e4defrag would move a snapshot file"
