@@ -85,14 +85,6 @@ static void *writer_run(void *download)
 	struct download *d = download;
 
 	d->error = module_backup(&d->job);
-	/*
-	 * No quorum has answered, so back up this node's local state. As with etcd, the operator
-	 * may need that backup to recover from the loss of the quorum.
-	 */
-	if (d->error == -ETIMEDOUT) {
-		d->job.local = true;
-		d->error = module_backup(&d->job);
-	}
 	eventfd_write(d->finished.fd, 1);
 	return NULL;
 }
@@ -109,16 +101,9 @@ static void writer_finished(struct event_source *finished, unsigned int events)
 		download_free(d);
 	} else if (d->error) {
 		/* Avoid GRPC_UNAVAILABLE: etcd's client would retry without showing the error. */
-		download_fail(d->stream, GRPC_FAILED_PRECONDITION, d->job.why);
-	} else if (d->job.local && etcd.log.leader) {
-		/*
-		 * Refuse a backup of only the local state while there is a leader. Other nodes then
-		 * have the writes that this node lacks.
-		 */
-		download_fail(d->stream, GRPC_FAILED_PRECONDITION, outdated);
+		download_fail(d->stream, GRPC_FAILED_PRECONDITION,
+			      d->error == -ETIMEDOUT ? outdated : d->job.why);
 	} else {
-		if (d->job.local)
-			warnx("no quorum has confirmed this backup, so it may lack recent writes");
 		d->size = lseek(d->job.file, 0, SEEK_END);
 		stream_wake(d->stream);
 	}

@@ -355,4 +355,6 @@ void ctl_no_group_explain(enum raft_ioc_op op, const char *group)
 		none_advise(!group);
 	else if (running > 1 && !group)
 		ctl_warn("choose a group with -g NAME");
+	else if (running == 1 && !group)
+		ctl_warn("that group was restored beside its original, so it must be named: -g NAME");
 }

@@ -27,6 +27,7 @@ struct snapshot_args {
 	const char *save;
 	bool empty;
 	bool no_compact;
+	bool force;
 	uint64_t index;
 	uint64_t keep;
 };
@@ -95,9 +96,44 @@ static int confirm_empty_state(int fd, int from)
 	return RETRY_EINTR(poll(&request, 1, 0)) < 0 ? -errno : 0;
 }
 
+/* A state for a log without any command comes from elsewhere, so the other members lack it. */
+static bool is_foreign(int fd, int from, const struct raft_ioc_status *st)
+{
+	struct raft_record record;
+	struct stat file;
+
+	if (st->snapshot || st->n_peers < 2 || fstat(from, &file) || !file.st_size ||
+	    fcntl(fd, F_SETFL, O_NONBLOCK))
+		return false;
+	return read(fd, &record, sizeof(record)) < 0 && errno == EAGAIN;
+}
+
+/* Returns true, after a message, if the snapshot is most likely a mistake. */
+static bool is_refused(const struct snapshot_args *args, int fd, int from,
+		       const struct raft_ioc_status *st)
+{
+	/*
+	 * This node was configured as a new one-node group, but has rejoined its old group. Refuse
+	 * the file, which is probably a backup that was meant for the new group.
+	 */
+	if (args->file && st->state & RAFT_STATUS_REJOINED)
+		ctl_warn("%s: this node lists only itself, but has rejoined a running group. To restore a backup, start with a new Id and a new log. To take a snapshot, restart the node first",
+			 st->name);
+	else if (args->file && !args->force && is_foreign(fd, from, st))
+		ctl_warn("%s: the log has no command, so the other members would never get this state.  Load it before they join, or on every member with --force",
+			 st->name);
+	else if (args->empty && !args->force && st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
+		ctl_warn("%s: --empty would discard a state machine's state.  Let that program take the snapshot.  To give up the state, stop the program, and add --force",
+			 st->name);
+	else
+		return false;
+	return true;
+}
+
 static int take(const struct snapshot_args *args)
 {
 	uint64_t index = args->index, bytes = 0;
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
 	struct raft_ioc_status st;
 	int fd, from, code, ret = 0;
 
@@ -107,15 +143,9 @@ static int take(const struct snapshot_args *args)
 	code = ctl_attach(args->group, O_RDWR, &fd);
 	if (code)
 		return code;
-	ret = raft_ioc_status(fd, &st, NULL);
-	/*
-	 * This node was configured as a new one-node group, but has rejoined its old group. Refuse
-	 * the file, which is probably a backup that was meant for the new group.
-	 */
-	if (!ret && !args->empty && st.state & RAFT_STATUS_REJOINED) {
+	ret = raft_ioc_status(fd, &st, peers);
+	if (!ret && is_refused(args, fd, from, &st)) {
 		close(fd);
-		ctl_warn("%s: this node lists only itself, but has rejoined a running group. To restore a backup, start with a new Id and a new log. To take a snapshot, restart the node first",
-			 st.name);
 		return CTL_FAILED;
 	}
 	/* With --empty, the index defaults to the applied index. */
@@ -130,9 +160,6 @@ static int take(const struct snapshot_args *args)
 		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
 	ctl_changed();
 	printf("%" PRIu64 "\n", index);
-	if (args->empty && st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
-		ctl_warn("%s: warning: the state machine's state is discarded on this node.  If that was a mistake, take a backup on another node now, and give this node a new log",
-			 st.name);
 	return CTL_OK;
 }
 
@@ -197,7 +224,7 @@ static int save(const struct snapshot_args *args)
 	return CTL_OK;
 }
 
-enum { OPT_FILE = 256, OPT_EMPTY, OPT_INDEX, OPT_KEEP, OPT_NO_COMPACT, OPT_SAVE };
+enum { OPT_FILE = 256, OPT_EMPTY, OPT_INDEX, OPT_KEEP, OPT_NO_COMPACT, OPT_SAVE, OPT_FORCE };
 
 static int options_read(int argc, char **argv, struct snapshot_args *args)
 {
@@ -209,6 +236,7 @@ static int options_read(int argc, char **argv, struct snapshot_args *args)
 		{ "keep", required_argument, NULL, OPT_KEEP },
 		{ "no-compact", no_argument, NULL, OPT_NO_COMPACT },
 		{ "save", required_argument, NULL, OPT_SAVE },
+		{ "force", no_argument, NULL, OPT_FORCE },
 		{ }
 	};
 	int c, bad = 0;
@@ -228,6 +256,8 @@ static int options_read(int argc, char **argv, struct snapshot_args *args)
 					     UINT64_MAX - 1, &args->keep);
 		else if (c == OPT_NO_COMPACT)
 			args->no_compact = true;
+		else if (c == OPT_FORCE)
+			args->force = true;
 		else if (c == OPT_SAVE)
 			args->save = optarg;
 		else
@@ -278,6 +308,8 @@ const struct ctl_command ctl_snapshot_command = {
 		"                    default is what is applied\n"
 		"--keep N            leave the last N of these entries in the log\n"
 		"--no-compact        leave all of them\n"
+		"--force             even if that discards a state machine's state, or\n"
+		"                    gives this node a state that the others lack\n"
 		"--save FILE         copy the current one to FILE, -: stdout; print its\n"
 		"                    index\n",
 };

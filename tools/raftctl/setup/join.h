@@ -7,6 +7,7 @@
 #ifndef _RAFT_JOIN_H
 #define _RAFT_JOIN_H
 
+#include "format/frag.h"
 #include "setup.h"
 
 /* How long to look for a leader without --timeout. */
@@ -111,6 +112,7 @@ struct join_reply {
 };
 
 /* join_message.c */
+void join_query_encode(uint64_t group_id, struct raft_frag_packet *packet);
 void join_send_query(const struct join *j, const struct raft_ioc_member *to,
 		     struct join_reply *reply);
 bool join_node_answers(const struct join *j, const struct raft_ioc_member *member);

@@ -79,9 +79,14 @@ static int restore(const char *path, struct create_options opt)
 	fputs("Backup of ", stdout);
 	backup_describe(stdout, &b.reader.info);
 	puts(".");
+	if (!opt.force && restore_is_from_future(&b.source)) {
+		ctl_warn("%s is newer than this machine's clock, so fencing tokens and revisions could repeat.  Set the clock, or add --force if the backup's date is wrong",
+			 b.source.name);
+		return CTL_FAILED;
+	}
 	code = restore_group(&b.source, opt);
-	/* Warn, because with etcd it is usual to restore the backup on every member. */
-	if (!code)
+	/* With etcd it is usual to restore on every member, and this machine knows none to ask. */
+	if (!code && !opt.rivals.n)
 		ctl_warn("warning: other machines must join; a restore there would start a separate group");
 	return code;
 }
@@ -89,12 +94,21 @@ static int restore(const char *path, struct create_options opt)
 static int ctl_restore(int argc, char **argv)
 {
 	struct create_options opt = { };
+	struct raft_ioc_member old = { };
+	char address[RAFT_ADDR_STRLEN];
 
 	if (create_options_parse(argc, argv, true, &opt))
 		return CTL_USAGE;
 	if (argc - optind != 2)
 		return ctl_usage("restore: expected NAME and FILE");
 	opt.name = argv[optind];
+	if (raft_name_valid(opt.name) && !(opt.force && opt.address))
+		rivals_from_left(opt.name, &opt.rivals, &old);
+	if (opt.force)
+		opt.rivals.n = 0;
+	/* The old node's network may be a private one, and not that of the default route. */
+	if (!opt.address && old.family && raft_addr_is_local(&old))
+		opt.address = ctl_address_text(&old, address);
 	return restore(argv[optind + 1], opt);
 }
 
@@ -105,7 +119,7 @@ const struct ctl_command ctl_restore_command = {
 	.help = "create a new group from a backup; the other machines then join",
 	.options =
 		"--address ADDRESS[:PORT]\n"
-		"                    default: that of the default route, port 7000\n"
+		"                    default: that of the old node, or else as for create\n"
 		"--log-size SIZE     default: as on the node that was backed up\n"
 		CREATE_FORCE_OPTION
 		"--module FILE       raft.ko, if modprobe does not find it\n",

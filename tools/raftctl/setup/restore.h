@@ -94,6 +94,7 @@ int restore_log(struct restore_source *source, struct log_writer *log, int snaps
 int restore_files(struct restore_source *source, const struct create_files *files,
 		  const struct raft_logfile *log);
 u64 restore_size_needed(const struct restore_source *source);
+bool restore_is_from_future(const struct restore_source *source);
 int restore_group(struct restore_source *source, struct create_options opt);
 
 /* survivor.c.  The files stay open and locked until the process exits. */

@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "../common/lineage.h"
+
 #define CLOCK_SKEW_S	60
 
 static int explain(const struct restore_source *source, const struct create_files *files,
@@ -53,6 +55,12 @@ static bool is_too_small(const struct restore_source *source, const char *log, u
 	return true;
 }
 
+/* The new term derives from the clock.  A slow clock can repeat the terms of an earlier restore. */
+bool restore_is_from_future(const struct restore_source *source)
+{
+	return source->info.date_ms / 1000 > (u64)time(NULL) + CLOCK_SKEW_S;
+}
+
 /* Fill the open @log, and create the snapshot.  A failure leaves both as they were. */
 int restore_files(struct restore_source *source, const struct create_files *files,
 		  const struct raft_logfile *log)
@@ -71,7 +79,7 @@ int restore_files(struct restore_source *source, const struct create_files *file
 	 */
 	if (log_retains(&source->settings) && is_too_small(source, files->log, log->size))
 		err = -ECANCELED;
-	if (source->info.date_ms / 1000 > (u64)time(NULL) + CLOCK_SKEW_S)
+	if (restore_is_from_future(source))
 		ctl_warn("warning: %s is newer than this machine's clock, so fencing tokens and revisions may repeat",
 			 source->name);
 	if (!err && source->info.snapshot_index) {
@@ -128,6 +136,7 @@ int restore_group(struct restore_source *source, struct create_options opt)
 	snprintf(origin, sizeof(origin), "%s of group 0x%016jx up to index %ju", source->kind,
 		 (uintmax_t)info->group_id, (uintmax_t)info->last);
 	opt.source = origin;
+	opt.lineage = ctl_lineage(opt.name, info->group_id);
 	opt.fill = fill_storage;
 	opt.arg = source;
 	return create_group(&opt);

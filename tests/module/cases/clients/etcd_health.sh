@@ -96,11 +96,15 @@ t_etcd_behind() {
 
 	pull $new
 	sleep 3
+	call $new maintenance/snapshot '{}' >"$TMP/answer"
+	grep 'raftctl backup --local' "$TMP/answer" || fail "there is a backup without a quorum"
+	ctl $new backup demo "$TMP/backup" --local
+	mend $new
+	ctl $new read demo
 	call $new maintenance/snapshot '{}' | grep -oP '"blob":"\K[^"]+' | base64 -d >"$TMP/backup"
-	"$RAFT_TOOLS/raftdump" --check "$TMP/backup" || fail "there is no backup without a quorum"
-	daemon_says $new 'may lack recent writes'
+	"$RAFT_TOOLS/raftdump" --check "$TMP/backup"
 }
-t "raft-etcd: serves nothing until it has caught up, and then a backup without a quorum" t_etcd_behind
+t "raft-etcd: serves nothing until it has caught up, and no backup without a quorum" t_etcd_behind
 
 lease_is_gone() { call 1 lease/timetolive '{"ID":7}' | grep -q '"TTL":"-1"'; }
 

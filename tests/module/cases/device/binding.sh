@@ -59,7 +59,7 @@ t_default_poll() {
 	ctl 1 propose x
 	polled_with ''
 	refused 1 'polled for POLLPRI' ctl 1 set g RetainEntries=20
-	snap 1 --empty
+	snap 1 --empty --force
 	polled_with select.POLLOUT
 	ctl 1 set g RetainEntries=20
 }

@@ -13,11 +13,11 @@ as_group() {
 # may_state GID: succeeds if this Unix group may take a snapshot and report results.
 may_state() {
 	as_group "$1" raftctl propose -g g next >/dev/null
-	as_group "$1" raftctl snapshot g --empty >/dev/null && as_group "$1" module-probe applied g
+	as_group "$1" raftctl snapshot g --empty --force >/dev/null && as_group "$1" module-probe applied g
 }
 may_not_state() {
 	as_group "$1" raftctl propose -g g next >/dev/null || fail "group $1 may not propose any more"
-	refused 1 'StateGroup' as_group "$1" raftctl snapshot g --empty
+	refused 1 'StateGroup' as_group "$1" raftctl snapshot g --empty --force
 	refused 1 'EPERM' as_group "$1" module-probe applied g
 }
 
@@ -29,7 +29,7 @@ t_state_group() {
 	ctl 1 set -g g StateGroup=4242
 	may_state 4242 || fail "a member of the group of users is refused"
 	may_not_state 4243
-	ctl 1 snapshot g --empty >/dev/null || fail "root is refused"
+	ctl 1 snapshot g --empty --force >/dev/null || fail "root is refused"
 	is "$(ctl 1 showconf g | grep StateGroup)" "StateGroup = 4242" "the setting"
 	ctl 1 set -g g StateGroup=root
 	may_not_state 4242

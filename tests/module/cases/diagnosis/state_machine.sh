@@ -39,7 +39,7 @@ t_alert_replica() {
 	is "$(output fitness 3)" "" "the fitness of the witness"
 
 	minutes=12 alert_fires 1 RaftStateMachineDown
-	ctl 1 snapshot g --empty
+	ctl 1 snapshot g --empty --force
 	alert_ends 1 RaftStateMachineDown
 }
 t "a frozen or dead replica alerts for a week, but no restart, witness or machine without one" t_alert_replica

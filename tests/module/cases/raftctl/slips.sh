@@ -87,7 +87,7 @@ t_slip_empty_snapshot() {
 	seq 1000 | refused 1 'log is full' propose g 1 -q
 	status_says 1 'FULL .*start its state machine or read its journal'
 	refused 2 'empty.* discards' ctl 1 snapshot g
-	succeeds_saying "state machine's state is discarded" ctl 1 snapshot g --empty
+	refused 1 'would discard' ctl 1 snapshot g --empty
 }
 t "the advice for a full log does not lead to erasing a state machine's state" t_slip_empty_snapshot 1
 

@@ -37,7 +37,7 @@ t_machine_refuses() {
 		refused 1 'would erase its state' ctl 1 set g RetainEntries=10
 		refused 1 'would erase its state' ctl 1 set g RetainBytes=1M
 		ctl 1 propose -g g -q a
-		snap 1 --empty
+		snap 1 --empty --force
 		is "$(raft_get g 1 state_machine)" no "state_machine after an empty snapshot"
 		ctl 1 propose -g g -q a
 	done
@@ -85,13 +85,13 @@ t_machine_running() {
 	one_node
 	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/module-machine" declare declare stay &
 	shows 1 state_machine yes
-	refused 1 'a state machine is running' snap 1 --empty
+	refused 1 'a state machine is running' snap 1 --empty --force
 	acts_as_machine 1 declare empty
 	is "$(raft_get g 1 state_machine)" yes "state_machine after its own empty snapshot"
 	kill $!
 	wait $! || :
 	ctl 1 propose -g g -q a
-	snap 1 --empty
+	snap 1 --empty --force
 }
 t "only a running state machine itself may take an empty snapshot" t_machine_running 1
 
@@ -135,7 +135,7 @@ t "... but accepts a state that is really empty" t_machine_empty_state
 t_machine_empty_by_hand() {
 	one_behind
 	overfill "$leader"
-	snap "$leader" --empty
+	snap "$leader" --empty --force
 	raft_up g $behind
 	status_says $behind 'REFUSED  the leader'
 	is "$(raft_get g $behind snapshot)" 0 "the snapshot"

@@ -298,7 +298,7 @@ t_snap_file_hangs() {
 	( exec nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" snapshot g --file /mnt/thangs/state --index "$at" ) >"$TMP/snap" 2>&1 &
 	pid=$!
 	until_true being_taken "$at" || fail "it is not being taken: $(cat "$TMP/snap")"
-	refused 1 'being taken' ctl 1 snapshot g --empty
+	refused 1 'being taken' ctl 1 snapshot g --empty --force
 	lines b 10 | propose g 1 -q
 	ctl 1 down g &
 	until_true ended $! || fail "the group cannot be stopped"
@@ -306,7 +306,7 @@ t_snap_file_hangs() {
 	! ended $pid || fail "the file did answer: $(cat "$TMP/snap")"
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null
-	ctl 1 snapshot g --empty --no-compact >/dev/null
+	ctl 1 snapshot g --empty --force --no-compact >/dev/null
 	dmsetup resume hangs
 	! wait $pid || fail "a snapshot of a group that has stopped was taken"
 	grep -q 'was stopped' "$TMP/snap" || fail "it says: $(cat "$TMP/snap")"

@@ -1,0 +1,120 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# second_group.sh - a slip makes no second group, log or state that takes writes unnoticed.
+# machine: um
+
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+backed_up() { ctl 1 propose -g g -q old; on 1 backup g "$TMP/backup"; }
+all_left() { local i; three; backed_up; for i in 1 2 3; do on "$i" leave g --force; done; }
+restores() { on "$1" restore g "$TMP/backup" "${@:2}"; }
+restored_nothing() { stopped "$1"; is "$(output find "$TMP/node$1" -maxdepth 2 -name g.conf -o -maxdepth 2 -name g.log)" "" "files"; }
+
+t_restore_twice() {
+	all_left
+	# The first voter is gone for good.
+	pull 1
+	restores 3 >"$TMP/token"
+	refused 1 'old member at 10.77.0.3:7000 .* raftctl join' restores 2
+	restored_nothing 2
+	via=10.77.0.3 joins 2
+	has_log 2 old
+	mend 1
+	restores 1 --force
+}
+t "a restore is refused if another old member has restored, but not if one is gone" t_restore_twice
+
+t_restore_at_once() {
+	local i pids=() winners=()
+	all_left
+	for i in 1 2 3; do restores $i & pids[i]=$!; done
+	for i in 1 2 3; do if wait "${pids[i]}"; then winners+=("$i"); else restored_nothing $i; fi; done
+	[ ${#winners[@]} -le 1 ] || fail "machines ${winners[*]} have restored"
+	[ ${#winners[@]} = 1 ] || restores 2
+}
+t "simultaneous restores leave at most one group" t_restore_at_once
+
+t_recover_twice() {
+	three
+	ctl 1 propose -g g -q old
+	has_log 2 old
+	has_log 3 old
+	stop 1 2 3
+	on 2 recover g --create --yes-i-lost-the-majority
+	refused 1 'old member at 10.77.0.2:7000' on 3 recover g --create --yes-i-lost-the-majority
+	boot 3
+}
+t "a recovery is refused if another survivor has recovered" t_recover_twice
+
+t_restore_address() {
+	ns 1 ip address add 10.99.0.1/24 dev eth0
+	create --address 10.99.0.1:7100
+	backed_up
+	on 1 leave g --force
+	restores 1
+	grep -x 'Listen = 10.99.0.1:7100' "$TMP/node1/etc/g.conf"
+	on 1 leave g --force
+	ns 1 ip address del 10.99.0.1/24 dev eth0
+	restores 1
+	grep -x 'Listen = 10.77.0.1:7000' "$TMP/node1/etc/g.conf"
+}
+t "a restore keeps the old node's address, if the machine still has it" t_restore_address 1
+
+t_restore_slow_clock() {
+	create
+	backed_up
+	on 1 leave g --force
+	move_clock -3600
+	trap 'move_clock 3600' EXIT
+	refused 1 'Set the clock' restores 1
+	restored_nothing 1
+	restores 1 --force
+}
+t "a restore is refused while the clock is behind the backup" t_restore_slow_clock 1
+
+t_rehearsal_unnamed() {
+	create
+	backed_up
+	on 1 restore trial "$TMP/backup"
+	stop 1
+	refused 4 'must be named' on 1 propose stray
+	! on_machine 1 'echo stray >/dev/raft' || fail "the device has chosen the rehearsal"
+	on_machine 1 'raftctl down trial; raftctl up --boot trial'
+	refused 4 'must be named' on 1 propose stray
+	on 1 propose -g trial named
+	boot 1
+	on 1 leave trial --force
+	on 1 propose new
+	has_log 1 'old new'
+}
+t "a program that names no group never gets a rehearsal, and gets its own afterwards" t_rehearsal_unnamed 1
+
+t_conf_copied() {
+	create
+	joins 2 --learner
+	ctl 1 propose -g g -q kept
+	has_log 2 kept
+	stop 2
+	cp "$TMP"/node2/etc/g{,.bak}.conf
+	refused 1 'has run as g, .* second log' on 2 up --all
+	is "$(output find "$TMP/node2/lib" -name 'g.bak*')" "" "the files of the copy"
+	has_log 2 kept
+	# A lost log may still be replaced.
+	stop 2
+	rm "$TMP"/node2/lib/g.{log,snap.?} "$TMP/node2/etc/g.bak.conf"
+	on 2 up g
+	has_log 2 kept
+}
+t "a copy of a configuration file gives its node no second log" t_conf_copied 2
+
+t_state_for_one_node() {
+	local i
+	echo 1000 >"$TMP/state"
+	cluster g 3
+	for i in 1 2 3; do ctl $i read g; done
+	refused 1 'other members would never get' snap 1 --file "$TMP/state" --index 1
+	snap 1 --file "$TMP/state" --index 1 --force
+	snap 2 --file "$TMP/state" --index "$(ctl 2 propose -g g first)"
+}
+t "a state is not loaded into one member of a group without commands" t_state_for_one_node
