@@ -127,6 +127,17 @@ static int answer_print(const struct propose_args *args,
 	return CTL_TIMEOUT;
 }
 
+/* A session takes any command with a used number for a retry, so compare it with the log. */
+static bool is_other_command(int fd, uint64_t index, const void *data, size_t len)
+{
+	static _Alignas(8) char buf[sizeof(struct raft_record) + RAFT_COMMAND_MAX];
+	const struct raft_record *r = (const void *)buf;
+
+	return !fcntl(fd, F_SETFL, O_NONBLOCK) && lseek(fd, index, SEEK_SET) > 0 &&
+	       read(fd, buf, sizeof(buf)) > 0 && !r->flags && r->index == index &&
+	       (r->len != len || memcmp(buf + r->size, data, len));
+}
+
 /* Propose one command. The kernel validates its length. */
 static int propose_one(const struct propose_args *args, const void *data,
 		       size_t len)
@@ -151,6 +162,12 @@ static int propose_one(const struct propose_args *args, const void *data,
 	if (code)
 		return code;
 	ret = raft_ioc_submit(fd, &r);
+	if (!ret && r.client && is_other_command(fd, r.index, data, len)) {
+		close(fd);
+		ctl_warn("the session has applied other bytes under this --serial, at index %llu; give each new command a higher number",
+			 (unsigned long long)r.index);
+		return CTL_UNKNOWN;
+	}
 	close(fd);
 	if (ret) {
 		code = ctl_fail(RAFT_OP_PROPOSE, ret, args->group, NULL);

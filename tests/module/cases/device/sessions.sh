@@ -25,7 +25,7 @@ t_repeat() {
 	first=$(as 1 "$s" 1 one)
 	for i in 1 2 3; do
 		is "$(as "$i" "$s" 1 one)" "$first" "index of the repeated command at node $i"
-		is "$(as "$i" "$s" 1 --json another | tr ',' '\n' | grep -c "\"index\":$first")" 1 "and of another with its number"
+		is "$(as "$i" "$s" 1 --json one | tr ',' '\n' | grep -c "\"index\":$first")" 1 "and as JSON"
 	done
 	is "$(lab_in 2 cat /sys/class/raft/g/sessions)" 1 "sessions"
 	# Propose the same command on all three nodes at once.
@@ -250,3 +250,14 @@ t_session_log() {
 	is "$(raft_log g 1)" one "what was applied"
 }
 t "sessions in the log, and a log of one node" t_session_log 1
+
+t_other_bytes() {
+	local session index
+	cluster g 1
+	session=$(ctl 1 session g)
+	index=$(as 1 "$session" 1 first)
+	refused 3 "other bytes .* at index $index" as 1 "$session" 1 other
+	is "$(as 1 "$session" 1 first)" "$index" "the index of a true retry"
+	is "$(raft_log g 1)" first "the log"
+}
+t "raftctl does not acknowledge other bytes under a used number" t_other_bytes 1

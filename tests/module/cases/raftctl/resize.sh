@@ -33,7 +33,7 @@ Restart these programs, unless systemd does so:
 	is "$(snap 1 --save -)" state "the snapshot"
 	large 1 propose g more 300 3900
 	refused 1 'at least [23]M' on_machine 1 "raftctl resize g 1M"
-	snap 1 --empty
+	snap 1 --empty --force
 	on_machine 1 "raftctl resize g 1M; raftctl down g; raftctl up --boot g; raftctl propose small"
 	has_mib 1 1
 }

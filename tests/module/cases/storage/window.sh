@@ -204,7 +204,7 @@ t_window_copies() {
 	is "$(window_read 1 | head -n 3 | xargs)" "once-1 once-2 once-3" "the commands after a restart"
 	window_read 1 | tail -n +4 | cmp - <(window_text a 300) || fail "other commands behind them"
 	# The session keeps its serial number across the restart.
-	ctl 1 propose -g g --session "$s" --serial 3 again >/dev/null
+	ctl 1 propose -g g --session "$s" --serial 3 once-3 >/dev/null
 	refused 3 'has a later command' ctl 1 propose -g g --session "$s" --serial 2 again
 	ctl 1 propose -g g --session "$s" --serial 4 once-4 >/dev/null
 	is "$(window_read 1 | grep once | xargs)" "once-1 once-2 once-3 once-4" "all of the session"
