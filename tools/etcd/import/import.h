@@ -5,6 +5,7 @@
  *   copy.c     the steps of an import
  *   changes.c  noticing a client of etcd
  *   source.c   reading etcd at one revision
+ *   cursor.c   the range of each page of keys
  *   remote.c   calls with a login, retries and a choice of endpoints
  *   channel.c  one gRPC call at a time
  *   dial.c     endpoints, TCP and TLS
@@ -16,7 +17,7 @@
 
 #include <openssl/ssl.h>
 
-#include "../store/store.h"
+#include "cursor.h"
 
 #define STOP_CLIENTS	"during the import: stop all clients of the source"
 
@@ -123,7 +124,6 @@ bool changes_observe(struct source *s);
 void changes_resume(struct source *s);
 
 /* source.c */
-extern const struct bytes key_nul;
 int64_t clock_ms(void);
 _Noreturn void key_fail(struct bytes key, const char *problem);
 struct source_lease *source_lease(const struct source *s, int64_t id);

@@ -17,9 +17,6 @@ static const struct rpc range_rpc = {
 	"/etcdserverpb.KV/Range", &range_message, &range_answer_message
 };
 
-/* A single NUL byte: the smallest key, or as a range end, no upper bound. */
-const struct bytes key_nul = { "", 1 };
-
 int64_t clock_ms(void)
 {
 	return raft_clock_ns() / RAFT_NS_PER_MS;
@@ -143,32 +140,28 @@ static void key_check(const struct source *s, const struct key_value *kv)
 bool source_scan(struct source *s, void (*visit)(const struct list *kvs))
 {
 	struct range page = { key_nul, key_nul, PAGE_KEYS_FIRST, s->revision };
+	struct cursor cursor = { .keys_left = s->n_keys };
 	const struct range_answer *answer;
-	struct buffer next = {};
 	struct arena a = {};
 
 	while ((answer = page_read(s, &page, &a))) {
-		const struct key_value *kv = NULL;
-		int64_t bytes = 0;
+		int64_t n = answer->kvs.n, bytes = 0;
 
-		for (size_t i = 0; i < answer->kvs.n; i++) {
-			kv = answer->kvs.at[i];
-			key_check(s, kv);
-			bytes += key_quota_bytes(kv);
+		for (int64_t i = 0; i < n; i++) {
+			key_check(s, answer->kvs.at[i]);
+			bytes += key_quota_bytes(answer->kvs.at[i]);
 		}
-		visit(&answer->kvs);
-		if (!answer->more || !kv)
+		if (n || !s->n_keys)
+			visit(&answer->kvs);
+		if (!cursor_advance(&cursor, &page, answer))
 			break;
-		buffer_free(&next);
-		buffer_add(&next, kv->key.data, kv->key.len);
-		buffer_add(&next, key_nul.data, key_nul.len);
-		page.key = buffer_bytes(&next);
-		page.limit = MIN(page.limit * PAGE_BYTES / bytes + 1, 2 * page.limit);
+		if (n)
+			page.limit = MIN(n * PAGE_BYTES / bytes + 1, 2 * page.limit);
 		page.limit = MIN(page.limit, PAGE_KEYS_MAX);
 		arena_free(&a);
 	}
 	s->is_scanned |= !!answer;
-	buffer_free(&next);
+	cursor_free(&cursor);
 	arena_free(&a);
 	return answer;
 }
