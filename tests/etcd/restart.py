@@ -44,9 +44,6 @@ def cpu_seconds():
 def measure(keys):
     raftctl(f"create demo --address 10.77.0.1 --log-size {keys * LOG_PER_KEY >> 20}M")
     daemon = Daemon()
-    # A new daemon takes a snapshot to store its format. If that snapshot compacted the first
-    # writes, five rounds would not fill the log far enough for another one.
-    wait_for(lambda: show("snapshot"))
     for _ in range(5):
         rewrite(daemon, keys)
     wait_for(lambda: show("snapshot") > keys // 125)

@@ -81,8 +81,6 @@ def main() -> None:
     daemon = Daemon()
     while daemon.puts < KEYS:
         daemon.write(40)
-    while not show("snapshot"):
-        time.sleep(0.1)
     daemon.write_until_snapshot(40)
     puts, written = daemon.puts, disk_bytes()
     pause = daemon.write_until_snapshot(1)
