@@ -4,6 +4,7 @@
 
 import contextlib
 import hashlib
+import io
 import itertools
 import json
 import sqlite3
@@ -147,6 +148,32 @@ def test_a_write_can_change_the_schema():
         assert [post(url)[0] for url in ("/put?w=1", "/migrate", "/migrate", "/put?w=2")] == [
             400, 200, 400, 200]
     assert rows(2) == [(None, "2")]
+
+
+def test_a_restart_does_not_undo_a_drop():
+    schema = """CREATE TABLE IF NOT EXISTS t(v); CREATE UNIQUE INDEX IF NOT EXISTS "One" ON t(v);
+                CREATE TEMP VIEW IF NOT EXISTS given AS SELECT 1;"""
+    with service(schema, put="INSERT INTO t SELECT * FROM given", drop="DROP INDEX one") as post:
+        assert [post(url)[0] for url in ("/put", "/put", "/drop")] == [200, 400, 200]
+        assert catch_up(post.group) == [(1,)] and post("/put")[0] == 200
+        assert catch_up(post.group) == [(1,), (1,)]
+        saved, database = io.BytesIO(), notes.Database(Path("2"), post.group.node(2))
+        with database.node:
+            database.save(saved)()
+            saved.seek(0)
+            database.load(saved)
+    # A new version can still add a table.
+    with program(schema + "CREATE TABLE IF NOT EXISTS more(v);"):
+        assert catch_up(post.group) == [(1,), (1,)] and rows(2, "SELECT * FROM more") == []
+
+
+def test_a_write_for_the_old_schema_stops_no_replica():
+    with service("CREATE TABLE IF NOT EXISTS t(v); CREATE UNIQUE INDEX IF NOT EXISTS one ON t(v);",
+                 put="INSERT INTO t VALUES(:v)", find="SELECT text FROM t, notes",
+                 once="INSERT INTO t(v) VALUES(:v) ON CONFLICT(v) DO NOTHING",
+                 migrate="ALTER TABLE t ADD text; DROP INDEX one") as post:
+        urls = "/put?v=1", "/find", "/once?v=1"
+        assert [post(url)[0] for url in (*urls, "/migrate", *urls)] == [200] * 4 + [400] * 3
 
 
 def test_an_older_replica_stops_at_a_newer_write():
