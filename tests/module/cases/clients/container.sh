@@ -94,7 +94,7 @@ t_container_advice() {
 	index=$(host_ctl propose -g a x)
 	local -A allowed=([status]='' [top]='' [events]=--now [metrics]='' [show]='' [dump]='' [showconf]='' [genkey]=''
 		[propose]=x [tail]=--no-follow [read]='' [session]='' [applied]=$index [wait-leader]='' [wait-applied]=1
-		[backup]="a $TMP/backup" [snapshot]=--empty [member]=list [help]=tail [health]=--strict)
+		[backup]="a $TMP/backup" [snapshot]='--empty --force' [member]=list [help]=tail [health]=--strict)
 	local -A forbidden=([member]='remove 2' [set]=Priority=1 [lead]='-- true')
 	host_ctl help | grep -oP '^  \K[a-z-]+' >"$TMP/commands"
 	# shellcheck disable=SC2086
