@@ -228,23 +228,11 @@ struct unaligned_record {
 	struct raft_disk_record_le le;
 } __packed;
 
-/**
- * raft_disk_record_encode() - encode an entry as a record
- * @sb: superblock of the log
- * @rec: the header; @rec->crc is ignored.  @rec->data_crc is the raft_command_crc() that came with
- *	the command, and is not recomputed
- * @data: the command, @rec->len bytes
- * @to: out: raft_disk_record_bytes(@rec->len) bytes
- *
- * Return: the header's CRC, which becomes the chain field of the next record.
- */
-u32 raft_disk_record_encode(const struct raft_disk_super *sb,
-			    const struct raft_disk_record *rec,
-			    const void *data, u8 *to)
+static inline u32 header_encode(const struct raft_disk_super *sb,
+				const struct raft_disk_record *rec, u8 *to)
 {
 	struct unaligned_record *out = (struct unaligned_record *)to;
-	u32 bytes = raft_disk_record_bytes(rec->len);
-	u32 used = sizeof(*out) + rec->len, crc;
+	u32 crc;
 
 	out->le.magic = cpu_to_le32(RAFT_DISK_RECORD_MAGIC);
 	out->le.log_id = cpu_to_le64(sb->log_id);
@@ -267,8 +255,37 @@ u32 raft_disk_record_encode(const struct raft_disk_super *sb,
 	memset(out->le.reserved, 0, sizeof(out->le.reserved));
 	crc = raft_disk_crc(to + 8, sizeof(*out) - 8);
 	out->le.crc = cpu_to_le32(crc);
+	return crc;
+}
+
+/* Return the CRC that raft_disk_record_encode() gives to the header of @rec. */
+u32 raft_disk_record_crc(const struct raft_disk_super *sb, const struct raft_disk_record *rec)
+{
+	u8 header[sizeof(struct raft_disk_record_le)];
+
+	return header_encode(sb, rec, header);
+}
+
+/**
+ * raft_disk_record_encode() - encode an entry as a record
+ * @sb: superblock of the log
+ * @rec: the header; @rec->crc is ignored.  @rec->data_crc is the raft_command_crc() that came with
+ *	the command, and is not recomputed
+ * @data: the command, @rec->len bytes
+ * @to: out: raft_disk_record_bytes(@rec->len) bytes
+ *
+ * Return: the header's CRC, which becomes the chain field of the next record.
+ */
+u32 raft_disk_record_encode(const struct raft_disk_super *sb,
+			    const struct raft_disk_record *rec,
+			    const void *data, u8 *to)
+{
+	u32 bytes = raft_disk_record_bytes(rec->len);
+	u32 used = sizeof(struct raft_disk_record_le) + rec->len;
+	u32 crc = header_encode(sb, rec, to);
+
 	if (rec->len)
-		memcpy(to + sizeof(*out), data, rec->len);
+		memcpy(to + sizeof(struct raft_disk_record_le), data, rec->len);
 	if (bytes > used)
 		memset(to + used, 0, bytes - used);
 	return crc;

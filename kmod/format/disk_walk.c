@@ -39,7 +39,7 @@ static int read_pieces(struct raft_disk_scan *s, u64 start, u32 n)
 }
 
 /* Does this range of the window overlap an unreadable block? */
-static bool window_unread(const struct raft_disk_scan *s, u64 pos, u32 len)
+bool raft_disk_window_unread(const struct raft_disk_scan *s, u64 pos, u32 len)
 {
 	u32 first = (u32)(pos - s->win_pos) / RAFT_DISK_BLOCK_MAX;
 	u32 last = (u32)(pos + len - 1 - s->win_pos) / RAFT_DISK_BLOCK_MAX;
@@ -56,7 +56,8 @@ static u32 keep_overlap(struct raft_disk_scan *s, u64 start, u32 n)
 	u64 end = s->win_pos + s->win_len;
 	u32 kept = (u32)(end - start);
 
-	if (start < s->win_pos || start >= end || kept >= n || window_unread(s, start, kept))
+	if (start < s->win_pos || start >= end || kept >= n ||
+	    raft_disk_window_unread(s, start, kept))
 		return 0;
 	memmove(s->buf, s->buf + (start - s->win_pos), kept);
 	return kept;
@@ -169,7 +170,7 @@ int raft_disk_header(struct raft_disk_scan *s, u64 pos,
 	if (err)
 		return err;
 	raft_disk_record_decode(&s->super, p, rec, reason);
-	if (window_unread(s, pos, sizeof(struct raft_disk_record_le)))
+	if (raft_disk_window_unread(s, pos, sizeof(struct raft_disk_record_le)))
 		*reason = RAFT_DISK_UNREAD;
 	return 0;
 }
@@ -185,7 +186,7 @@ static int data_check(struct raft_disk_scan *s,
 	if (err)
 		return err;
 	p += sizeof(struct raft_disk_record_le);
-	if (window_unread(s, rec->pos, raft_disk_record_bytes(rec->len)))
+	if (raft_disk_window_unread(s, rec->pos, raft_disk_record_bytes(rec->len)))
 		*reason = RAFT_DISK_UNREAD;
 	else if (rec->data_crc != raft_command_crc(p, rec->len))
 		*reason = RAFT_DISK_DATA;

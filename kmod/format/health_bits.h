@@ -12,18 +12,20 @@
  *   2       its last snapshot found no space                              net/diagnosis.c
  *   4-7     the rank of an unfit node                                     core/fitness.c
  *   8, 9    its log has ample room; its log is full                       core/space.c
- *   15      its idle disk has failed a test                               core/space.c
+ *   14      bit 15 is set only because its log is damaged or deleted      core/space.c
+ *   15      its idle disk has failed a test, or see bit 14                core/space.c
  *   16-31   the members from which it receives nothing                    net/paths.c
  *   32-47   the low bits of the index of that set's configuration         net/paths.c
  *   48      the two fields above are valid                                net/paths.c
  *
- * raft_msg.fitness_map, from the leader:
+ * raft_msg.fitness_map, from the leader. A receiver rejects a message with a bit above 55.
  *
  *   0-31    enum raft_fitness of each member, in two bits                 core/fitness.c
  *   32-47   the followers that reply, and can store entries               net/paths.c
  *   48      the leader gets no replies from the receiver                  net/diagnosis.c
  *   49      a transfer is waiting for a program                           core/fitness.c
  *   50      the leader, or every quorum, has a full log                   core/space.c
+ *   51-55   1 + the position of a member with a damaged log, or 0         net/paths.c
  */
 #ifndef _RAFT_FORMAT_HEALTH_BITS_H
 #define _RAFT_FORMAT_HEALTH_BITS_H
@@ -59,15 +61,18 @@ enum raft_fitness {
 #define RAFT_SPACE_STUCK	0x8	/* commands do not fit, and no snapshot will help soon */
 #define RAFT_SPACE_PLAIN	0x10	/* the node has neither a state machine nor retention */
 #define RAFT_SPACE_BEHIND	0x20	/* too many entries are unwritten, see core/throttle.c */
-#define RAFT_SPACE_BAD_DISK	0x80	/* the idle disk failed a test, see core/live_quorum.c */
+#define RAFT_SPACE_LOG_DAMAGED	0x40	/* with the next flag: the disk works, but lacks data */
+#define RAFT_SPACE_BAD_DISK	0x80	/* the disk is unreliable, see core/live_quorum.c */
 /* The flags that raft_msg.fitness carries, at RAFT_SPACE_SHIFT. */
-#define RAFT_SPACE_SENT		(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL | RAFT_SPACE_BAD_DISK)
+#define RAFT_SPACE_SENT		(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL | RAFT_SPACE_LOG_DAMAGED | \
+				 RAFT_SPACE_BAD_DISK)
 
 /* raft_msg.fitness_map */
 #define RAFT_MAP_FOLLOWERS	0x0ffff00000000ULL
 #define RAFT_MAP_UNHEARD	0x1000000000000ULL
 #define RAFT_MAP_HELD		0x2000000000000ULL
 #define RAFT_MAP_QUORUM_FULL	0x4000000000000ULL
+#define RAFT_MAP_DAMAGED	0xf8000000000000ULL
 
 static inline u8 raft_unfit(u32 rank)
 {

@@ -325,6 +325,8 @@ static void finish_group(struct raft_group_priv *p)
 
 	due = min(due, p->link.overrides.due);
 	p->dirty |= raft_timer_handled(&p->timer, p->g->settings.election_timeout_ms);
+	if (READ_ONCE(p->scrub.news))
+		raft_scrub_take_news(p);
 	raft_publish_pass(p);
 	raft_async_write_complete(&p->requests);
 	raft_evict_pass(p);

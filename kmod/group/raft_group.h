@@ -214,6 +214,7 @@ void raft_group_put(struct raft_group *g);
 bool raft_group_can_propose(const struct raft_group *g, struct raft_ticket *ticket);
 const struct raft_entry *raft_group_entry_rcu(struct raft_group *g, u64 index);
 int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e);
+int raft_group_stored_entry(struct raft_group *g, u64 index, struct raft_entry *e);
 void raft_group_published(struct raft_group *g, struct raft_published *pub);
 void raft_group_settings(struct raft_group *g, struct raft_ioc_start *now);
 struct raft_ioc_member raft_group_listen(struct raft_group *g);

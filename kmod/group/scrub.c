@@ -11,8 +11,11 @@
 
 #include "scrub.h"
 #include "owner.h"
+#include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
+
+#define EXTRA_PAUSE	(60 * HZ)	/* a reader may retry a failed read at each heartbeat */
 
 /* Do the next part of a step.  Returns true if the step is unfinished. */
 static bool scrub_part(struct raft_group_priv *p, struct raft_wal *wal)
@@ -69,6 +72,32 @@ void raft_scrub_start(struct raft_group_priv *p)
 
 	sc->due = jiffies + delay;
 	queue_delayed_work(p->fetch.wq, &sc->work, delay);
+}
+
+/* Have the owner call raft_scrub_take_news().  Any context. */
+void raft_scrub_notify(struct raft_group_priv *p)
+{
+	WRITE_ONCE(p->scrub.news, true);
+	raft_wakeup_signal(&p->wakeup);
+}
+
+/* Act on the damage that the log has reported.  Context: the owner, before a publication. */
+void raft_scrub_take_news(struct raft_group_priv *p)
+{
+	struct raft_scrub *sc = &p->scrub;
+	struct raft_wal_damage found;
+
+	if (!xchg(&sc->news, false) || !p->attached || !p->g->wal)
+		return;
+	raft_wal_damage(p->g->wal, &found);
+	if (found.suspected && time_after_eq64(get_jiffies_64(), sc->extra_at)) {
+		sc->extra_at = get_jiffies_64() + EXTRA_PAUSE;
+		mod_delayed_work(p->fetch.wq, &sc->work, 0);
+	}
+	if (found.snapshot_requests != sc->snapshot_requests)
+		raft_snapshot_policy_damaged(p);
+	sc->snapshot_requests = found.snapshot_requests;
+	p->dirty = true;
 }
 
 /* Call this before raft_fetch_stop().  Waits for a read in progress. */

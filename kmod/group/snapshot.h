@@ -45,6 +45,7 @@ struct raft_service_log {
  * @cut_due: index of a compaction that @pin has postponed, or 0; READ_ONCE()
  * @awaited_first: [owner] the log's first index while entries wait for a compaction, else 0
  * @awaited_since: [owner] when @awaited_first last changed, in jiffies
+ * @damaged_at: [owner] the applied index when damage was last found to need a snapshot, or 0
  * @stuck: [owner] that compaction has taken too long, see space.c
  * @service: see service_log.c
  */
@@ -59,6 +60,7 @@ struct raft_snapshot_policy {
 	u64 cut_due;
 	u64 awaited_first;
 	u64 awaited_since;
+	u64 damaged_at;
 	bool stuck;
 	struct raft_service_log service;
 };
@@ -99,6 +101,7 @@ bool raft_snapshot_policy_cuts(const struct raft_group_priv *p);
 void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
 bool raft_snapshot_policy_can_cut(const struct raft_group_priv *p);
 bool raft_snapshot_makes_room(struct raft_group_priv *p, u64 need);
+void raft_snapshot_policy_damaged(struct raft_group_priv *p);
 void raft_snapshot_policy_retry(struct raft_group_priv *p);
 bool raft_snapshot_policy_is_busy(struct raft_snapshot_policy *policy);
 void raft_snapshot_policy_stop(struct raft_snapshot_policy *policy);

@@ -7,6 +7,7 @@
  *   - the log's usage reaches the percentage in "snapshot_at"
  *   - an entry finds no room before that, unless "snapshot_at" is 100
  *   - the last snapshot is damaged, here or at a member that needs it
+ *   - the log has damage that cannot be repaired from memory
  *   - the log of a new member is full, and that member can take no snapshot yet
  *
  * A witness has no state machine, and with "retain_entries" or "retain_bytes" the state machine is
@@ -126,6 +127,26 @@ static bool needs_space(const struct raft_group_priv *p, const struct raft_wal_s
 	       would_make_room(p->g->snapshots, &p->st, p->full.applied);
 }
 
+/* The log has damage that only a compaction ends, so ask for a snapshot of the present state. */
+void raft_snapshot_policy_damaged(struct raft_group_priv *p)
+{
+	if (!p->g->snapshots)
+		return;
+	p->policy.damaged_at = p->st.applied;
+	/* If that snapshot exists, ask again, because its compaction has kept the damaged entry. */
+	WRITE_ONCE(p->g->snapshots->cut_at, 0);
+}
+
+/* A log without a state machine keeps its entries, because they are all that the group has. */
+static bool damage_needs_snapshot(struct raft_group_priv *p)
+{
+	if (!raft_wal_is_damaged(p->g->wal) ||
+	    !would_make_room(p->g->snapshots, &p->st, p->policy.damaged_at))
+		p->policy.damaged_at = 0;
+	return p->policy.damaged_at &&
+	       (READ_ONCE(p->g->machine.known) || counts_as_witness(&p->st));
+}
+
 /* Does the kernel compact this log without a state machine, for a witness or for retention? */
 bool raft_snapshot_policy_cuts(const struct raft_group_priv *p)
 {
@@ -157,6 +178,8 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_
 	wanted = !retains && needs_space(p, wal, pinned);
 	if (READ_ONCE(s->damaged) || st->asked > st->snapshot)
 		wanted = st->applied > st->snapshot;
+	if (p->policy.damaged_at && !READ_ONCE(s->damaged))
+		wanted |= damage_needs_snapshot(p);
 	if (is_lost(st))
 		return;
 	/* Stop making room if the waiting entry fits now, or if no compaction can make it fit. */
@@ -228,7 +251,7 @@ static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
  * snapshot at the applied index would therefore hide the retained entries.
  *
  * Fall back to the applied index if the earlier image cannot be built, because the previous
- * snapshot is damaged or the membership at that index is unknown.
+ * snapshot or the log is damaged, or the membership at that index is unknown.
  */
 static int take_empty(struct raft_group *g, u64 cut, bool full)
 {
@@ -240,7 +263,7 @@ static int take_empty(struct raft_group *g, u64 cut, bool full)
 		return 0;
 	err = take_at(g, index, stay, full);
 	if (index < applied &&
-	    (err == -EINVAL || err == -EIO || err == -ENODATA))
+	    (err == -EINVAL || err == -EIO || err == -ENODATA || err == -EILSEQ))
 		err = take_at(g, applied, stay, full);
 	return err;
 }

@@ -22,6 +22,7 @@
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
 #include "trace.h"
+#include "wal/raft_wal.h"
 
 #define COMPACT_STEP		16384	/* entries that the owner drops in a step */
 
@@ -314,6 +315,18 @@ static int take_locked(struct taking *t)
 	return err;
 }
 
+/* Before entries leave the memory, let the log note where @to ends, in case it is damaged. */
+static void prepare_base(struct raft_group *g, u64 to)
+{
+	struct raft_wal *wal = raft_group_hold_wal(g);
+
+	if (!wal)
+		return;
+	if (to <= READ_ONCE(g->pub.st.durable))
+		raft_wal_prepare_base(wal, to);
+	raft_wal_release(wal);
+}
+
 /**
  * raft_snapshot_compact - drop entries that the current snapshot covers
  * @g: the group
@@ -335,6 +348,7 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 	if (!raft_snapshots_current(g->snapshots, &last) || to > last.index ||
 	    READ_ONCE(g->snapshots->damaged))
 		return -EINVAL;
+	prepare_base(g, to);
 	/* Writers can use up the headroom of a crowded log within a normal grace period. */
 	raft_snapshots_floor(g->snapshots, to + 1, READ_ONCE(g->priv->policy.forced));
 	while (!err && at < to) {

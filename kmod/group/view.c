@@ -11,6 +11,7 @@
 #include "lib/payload.h"
 #include "owner.h"
 #include "raft_group.h"
+#include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
 
 /**
@@ -79,6 +80,35 @@ int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
 	}
 	rcu_read_unlock();
 	return err;
+}
+
+/**
+ * raft_group_stored_entry - read an applied entry from memory, for a repair of the log
+ * @g: the group
+ * @index: index of the entry
+ * @e: receives the entry, with a payload reference that the caller must put
+ *
+ * Unlike raft_group_entry(), this also finds the entries that a start has loaded below @g->floor.
+ *
+ * Context: any; the log of @g is open.
+ * Return: 0; -EAGAIN if @index is not applied; -ENOENT if the entry was evicted or compacted.
+ */
+int raft_group_stored_entry(struct raft_group *g, u64 index, struct raft_entry *e)
+{
+	const struct raft_entry *found = NULL;
+
+	if (index > raft_group_applied(g))
+		return -EAGAIN;
+	rcu_read_lock();
+	if (index >= READ_ONCE(g->window) &&
+	    (!g->snapshots || index >= READ_ONCE(g->snapshots->kept_from)))
+		found = raft_entry_at(g->priv->core, index);
+	if (found) {
+		*e = *found;
+		raft_payload_get(e->payload);
+	}
+	rcu_read_unlock();
+	return found ? 0 : -ENOENT;
 }
 
 /**
@@ -160,19 +190,22 @@ void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st)
 	spin_unlock(&g->pub_lock);
 }
 
-/* Return RAFT_STATUS_LOG_DELETED and RAFT_STATUS_LOG_DAMAGED, as they apply to the log's file. */
+/* Return RAFT_STATUS_LOG_DELETED, _DAMAGED and _REPAIRED, as they apply to the log's file. */
 u32 raft_group_log_state(struct raft_group *g)
 {
+	struct raft_wal_damage found = {};
 	u32 state = 0;
 
 	spin_lock(&g->pub_lock);
 	if (g->wal && raft_wal_is_deleted(g->wal))
 		state = RAFT_STATUS_LOG_DELETED;
-	/* Released programs know only the first flag, whose remedy is also a backup. */
-	if (g->wal && raft_wal_is_damaged(g->wal))
-		state = RAFT_STATUS_LOG_DELETED | RAFT_STATUS_LOG_DAMAGED;
+	if (g->wal)
+		raft_wal_damage(g->wal, &found);
 	spin_unlock(&g->pub_lock);
-	return state;
+	/* Released programs know only the first flag, whose remedy is also a backup. */
+	if (found.damaged)
+		state = RAFT_STATUS_LOG_DELETED | RAFT_STATUS_LOG_DAMAGED;
+	return found.repaired ? state | RAFT_STATUS_LOG_REPAIRED : state;
 }
 
 /* Return this node's current address. */

@@ -155,10 +155,12 @@ void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
 	if (has_fitness(m)) {
 		d->disk_full = m->fitness & RAFT_FITNESS_DISK_FULL;
 		d->disk_bad = m->fitness >> RAFT_SPACE_SHIFT & RAFT_SPACE_BAD_DISK;
+		d->log_damaged = m->fitness >> RAFT_SPACE_SHIFT & RAFT_SPACE_LOG_DAMAGED;
 		raft_paths_note_reply(link, m, peer->heard);
 	} else if (restarted) {
 		d->disk_full = false;
 		d->disk_bad = false;
+		d->log_damaged = false;
 	}
 	if (raft_msg_is(m, RAFT_KIND_LEADER))
 		note_leader(link, peer, m);

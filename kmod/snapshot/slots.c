@@ -162,6 +162,7 @@ void raft_snapshots_floor(struct raft_snapshots *s, u64 floor, bool urgent)
 	/* Pairs with READ_ONCE() in raft_group_entry(). */
 	if (floor > *s->floor)
 		WRITE_ONCE(*s->floor, floor);
+	WRITE_ONCE(s->kept_from, max(s->kept_from, floor));
 	spin_unlock(&s->lock);
 	if (urgent)
 		synchronize_rcu_expedited();

@@ -11,5 +11,8 @@
 #include "wal/probe.c"
 #include "wal/queue.c"
 #include "wal/reader.c"
+#include "wal/recall.c"
+#include "wal/repair.c"
 #include "wal/scrub.c"
+#include "wal/verify.c"
 #include "wal/writer.c"

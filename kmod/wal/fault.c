@@ -166,10 +166,11 @@ void raft_wal_crash(struct raft_wal *wal, bool torn)
 {
 	/* The worker completes its current write, but starts no new write set. */
 	WRITE_ONCE(wal->crashed, true);
+	/* The scrub is a reader, and may still wake the worker. */
+	raft_wal_wait_readers(wal);
 	kthread_cancel_delayed_work_sync(&wal->work);
 	kthread_cancel_delayed_work_sync(&wal->note);
 	kthread_destroy_worker(wal->worker);
-	raft_wal_wait_readers(wal);
 	if (torn && !wal->error)
 		write_half(wal);
 	raft_wal_free(wal);

@@ -4,12 +4,14 @@
  *
  * A mark holds the position at which a durable record ends.  Marks are kept in memory, at least
  * @every bytes apart, so the file size bounds their number.  Any other record is found by walking
- * the records on disk, starting at the preceding mark.
+ * the records on disk, starting at the preceding mark.  The record after a mark always begins a
+ * write, so repair.c can rebuild the blocks between two marks.
  *
  * The start of each new epoch also gets a mark, which carries that epoch.  Truncated records may
  * still lie there, intact and correctly chained.  A walk from an earlier position would accept them
  * if their replacements were unreadable, so no walk crosses such a mark.
  */
+#include <linux/delay.h>
 #include <linux/math64.h>
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -18,6 +20,8 @@
 
 #define MARKS_MAX	4096			/* per log, excluding epoch marks */
 #define MARK_BYTES	(128 * 1024)		/* minimum distance between marks */
+#define APPLY_TRIES	100			/* waits for a damaged entry to be applied */
+#define APPLY_DELAY_MS	100
 
 /* --- marks -------------------------------------------------------------- */
 
@@ -303,7 +307,7 @@ int raft_wal_walk_to(struct raft_wal_walk *w, u64 index)
  * raft_wal_seek() - find the position at which a record ends
  * @wal: log
  * @index: index of a durable record, or of the base
- * @at: receives the position
+ * @at: receives the position, or after an error the end of the last good record
  *
  * Context: Worker, while nothing is in flight and the buffer is empty.
  * Return: 0, -EILSEQ, or an I/O error.
@@ -328,11 +332,41 @@ int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at)
 		raft_disk_walk(&w->scan, &wal->super, &wal->state, &from);
 		err = raft_wal_walk_to(w, index);
 	} while (raft_wal_again(err, &tries));
-	if (err == -EILSEQ)
+	if (err == -EILSEQ) {
 		pr_err("%s: node %u: the log is damaged at entry %llu, byte %llu: %s\n",
 		       wal->name, wal->super.node_id,
 		       w->scan.bad.index, w->scan.bad.pos,
 		       raft_disk_reason_name(w->scan.bad.reason));
+		raft_wal_suspect(wal, &w->scan);
+	}
+	*at = w->scan.tail;
+	return err;
+}
+
+/**
+ * raft_wal_seek_past_damage() - continue a failed raft_wal_seek() with the entries in memory
+ * @wal: log
+ * @index: as for raft_wal_seek()
+ * @at: receives the position
+ *
+ * Memory offers only applied entries, so later entries are read from the disk.  If one of those is
+ * damaged too, wait a while, because the new leader usually commits it at once.
+ *
+ * Context: Worker, right after raft_wal_seek().
+ * Return: 0, -EILSEQ, or an I/O error.
+ */
+int raft_wal_seek_past_damage(struct raft_wal *wal, u64 index, struct raft_disk_point *at)
+{
+	struct raft_wal_walk *w = &wal->walk;
+	int err, lacks, tries = 0;
+
+	for (;;) {
+		lacks = raft_wal_recall_to(wal, &w->scan.tail, index);
+		err = raft_wal_walk_to(w, index);
+		if (!err || lacks != -EAGAIN || ++tries == APPLY_TRIES)
+			break;
+		msleep(APPLY_DELAY_MS);
+	}
 	*at = w->scan.tail;
 	return err;
 }

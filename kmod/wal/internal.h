@@ -11,6 +11,9 @@
  * reader.c   reads entries back
  * probe.c    tests an idle disk
  * scrub.c    verifies the file while the log is in use
+ * verify.c   reads for the scrub, and judges the head of the file
+ * repair.c   rewrites damaged blocks
+ * recall.c   derives records from the entries in memory
  * backend.c  direct I/O, or page cache and fsync
  * fault.c    faults for tests (RAFT_FAULTS)
  *
@@ -33,6 +36,7 @@
 #include <linux/kthread.h>
 
 #include "format/disk.h"
+#include "lib/payload.h"
 #include "raft_wal.h"
 
 #define RAFT_WAL_BUF		RAFT_DISK_BUF	/* maximum bytes per write */
@@ -236,35 +240,85 @@ struct raft_wal_reader {
 };
 
 /**
- * struct raft_wal_scrub - the progress and the result of the scrub; only raft_wal_scrub() writes it
+ * struct raft_wal_starts - a ring with one bit for each entry, set if the entry began a write
+ * @bits: the ring
+ * @size: number of bits, a power of two
+ * @highest: highest index that has had a bit; the ring covers the @size entries up to it
+ */
+struct raft_wal_starts {
+	unsigned long *bits;
+	u32 size;
+	u64 highest;
+};
+
+/**
+ * struct raft_wal_head - the result of raft_wal_verify_head()
+ * @bad: the damage, if there is any
+ * @generation: that of the newest readable hard state
+ * @lost_slots: a bit for each slot that has no readable hard state
+ * @is_short: the file is shorter than the log
+ * @blank: this is a regular file, and its superblock is all zero
+ * @is_ours: nothing suggests that the file or device has been put to another use
+ */
+struct raft_wal_head {
+	struct raft_disk_bad bad;
+	u64 generation;
+	u32 lost_slots;
+	bool is_short;
+	bool blank;
+	bool is_ours;
+};
+
+/**
+ * struct raft_wal_scrub - the progress and the results of the scrub
  * @reader: the reader of the current step, or NULL between steps
  * @left: bytes that the current step has yet to verify
- * @error: the last read error of the current step, or 0
- * @error_len: length of that read
- * @error_pos: position of that read
+ * @error: the error of the last unreadable block in the current step, or 0
+ * @error_pos: position of that block
+ * @rewrote: the current step has repaired something
+ * @needs_snapshot: the current step has found damaged entries that it cannot repair
  * @logged_pos: position of the last read error that was logged, if @logged is set
  * @logged: a read error was logged, and no pass has been complete since
+ * @logged_failure: likewise, the error of the last failed repair that was logged, or 0
+ * @away: the last step could read no block of the head
+ * @writes: number of the log's writes at that step
+ * @suspect_all: the file was emptied or replaced, so the next pass is made in a single step
+ * @has_twin: another instance of this node has written to the file, which forbids all repairs
  * @in_pass: a pass is under way, and the next four fields are valid
- * @incomplete: a read error has kept the pass from verifying something
+ * @incomplete: the pass has found damage, or could not verify something
  * @at: end of the last record that the pass has verified or skipped
  * @last: last entry of the pass
  * @step_bytes: bytes that each step of the pass verifies
- * @damaged: the file lacks something that was written to it; READ_ONCE()
+ * @suspect: [lock] an entry that a reader or the worker could not read, or 0; READ_ONCE()
+ * @damaged: [lock] see struct raft_wal_damage; READ_ONCE()
+ * @repaired: likewise; READ_ONCE()
+ * @snapshot_requests: likewise; READ_ONCE()
+ *
+ * Fields without a lock belong to raft_wal_scrub(), and to the worker while the scrub waits for it.
  */
 struct raft_wal_scrub {
 	struct raft_wal_reader *reader;
 	u64 left;
 	int error;
-	u32 error_len;
 	u64 error_pos;
+	bool rewrote;
+	bool needs_snapshot;
 	u64 logged_pos;
 	bool logged;
+	int logged_failure;
+	bool away;
+	u64 writes;
+	bool suspect_all;
+	bool has_twin;
 	bool in_pass;
 	bool incomplete;
 	struct raft_disk_point at;
 	u64 last;
 	u64 step_bytes;
+	u64 suspect;
 	bool damaged;
+	bool repaired;
+	u32 snapshot_requests;
 };
 
 /**
@@ -288,11 +342,17 @@ struct raft_wal_scrub {
  *	new base queued; 0 if the worker is not blocked
  * @error: 0, or the errno with which the log failed; set once by cmpxchg()
  *
- * @lock: protects @durable, @base_index, @base_term, @marks and @gaps
+ * @lock: protects the fields from @durable to @starts
  * @durable: copy of @state whose base, epoch and durable index match the disk
  * @base_index: newest base that was submitted
  * @base_term: term of the entry at @base_index
- * @idle: woken by the worker when it finds nothing to do, and by the last reader
+ * @base_prepared: see raft_wal_prepare_base()
+ * @base_skipped: the last base that damage has kept the log from reaching, or 0
+ * @truncate_seq: the newest submitted batch that has a truncation
+ * @marks: sparse index of record positions (index.c)
+ * @gaps: the entries that are not commands (gaps.c)
+ * @starts: the entries that began a write (recall.c)
+ * @idle: woken by the worker after its work, and by the last reader
  * @readers: number of raft_wal_hold() calls not yet released
  * @worker: the log's own thread, so that a hung disk blocks nobody else
  * @work: gathers and writes one write set
@@ -310,9 +370,7 @@ struct raft_wal_scrub {
  * @open_term: [worker] term of the entry at @open_index
  * @tail: [worker] where the last record gathered ends
  * @overruled: [worker] the next queued entries conflict with the base, and are skipped
- * @marks: sparse index of record positions (index.c)
- * @gaps: the entries that are not commands (gaps.c)
- * @walk: [worker] iterator for raft_wal_seek(); borrows @area while that is empty
+ * @walk: [worker] for raft_wal_seek() and repairs; borrows @area while that is empty
  * @small: [worker] the log's own buffer of RAFT_WAL_SMALL bytes
  * @large: [worker] a borrowed buffer of RAFT_WAL_BUF bytes, or NULL
  * @area: [worker] the buffer in which records are gathered: @small or @large
@@ -321,6 +379,8 @@ struct raft_wal_scrub {
  * @page_bvec: bio_vec for @page
  *
  * @scrub: the state of scrub.c
+ * @repair: a request of the scrub that the worker has not taken yet, or NULL; taken with xchg()
+ * @repair_began: ktime ns when the worker took the request that it is serving, or 0
  *
  * @writes: number of writes
  * @bytes: total bytes written
@@ -359,8 +419,12 @@ struct raft_wal {
 	struct raft_disk_state durable;
 	u64 base_index;
 	u64 base_term;
+	struct raft_disk_point base_prepared;
+	u64 base_skipped;
+	u64 truncate_seq;
 	struct raft_wal_marks marks;
 	struct raft_wal_gaps gaps;
+	struct raft_wal_starts starts;
 	wait_queue_head_t idle;
 	atomic_t readers;
 	struct kthread_worker *worker;
@@ -388,6 +452,8 @@ struct raft_wal {
 	struct bio_vec page_bvec;
 
 	struct raft_wal_scrub scrub;
+	struct raft_wal_repair *repair;
+	u64 repair_began;
 
 	u64 writes;
 	u64 bytes;
@@ -420,6 +486,20 @@ static inline struct raft_entry raft_wal_entry(const struct raft_disk_record *re
 		.origin = rec->origin,
 		.type = rec->type,
 	};
+}
+
+/* The reverse: set the fields of @rec that come from its entry. */
+static inline void raft_wal_record(struct raft_disk_record *rec, const struct raft_entry *e)
+{
+	rec->data_crc = e->payload ? raft_payload_crc(e->payload) : 0;
+	rec->term = e->term;
+	rec->incarnation = e->incarnation;
+	rec->serial = e->serial;
+	rec->client = e->client;
+	rec->client_serial = e->client_serial;
+	rec->len = e->len;
+	rec->origin = e->origin;
+	rec->type = e->type;
 }
 
 /* open.c */
@@ -455,11 +535,33 @@ void raft_wal_walk_init(struct raft_wal_walk *w, struct raft_wal *wal,
 			struct raft_wal_area *area);
 int raft_wal_walk_to(struct raft_wal_walk *w, u64 index);
 int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at);
+int raft_wal_seek_past_damage(struct raft_wal *wal, u64 index, struct raft_disk_point *at);
 
 /* reader.c */
 void raft_wal_wait_readers(struct raft_wal *wal);
+bool raft_wal_has_moved(struct raft_wal *wal, const struct raft_disk_state *st);
 int raft_wal_read_quietly(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 			  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx);
+
+/* recall.c */
+int raft_wal_starts_init(struct raft_wal_starts *s, u64 bytes);
+void raft_wal_starts_note(struct raft_wal_starts *s, u64 first, u64 from, u64 last);
+int raft_wal_recall(struct raft_wal *wal, const struct raft_disk_point *after,
+		    struct raft_disk_record *rec, struct raft_payload **payload);
+int raft_wal_recall_to(struct raft_wal *wal, struct raft_disk_point *at, u64 index);
+
+/* repair.c */
+int raft_wal_repair_head(struct raft_wal *wal);
+int raft_wal_repair_entry(struct raft_wal *wal, struct raft_disk_scan *scan, u64 index);
+void raft_wal_repair_work(struct raft_wal *wal);
+
+/* scrub.c */
+void raft_wal_suspect(struct raft_wal *wal, const struct raft_disk_scan *s);
+
+/* verify.c */
+int raft_wal_verify_read(void *walk, u64 pos, void *buf, u32 len);
+int raft_wal_verify_head(struct raft_wal *wal, struct raft_wal_walk *w, struct raft_wal_area *area,
+			 struct raft_wal_head *head);
 
 /* queue.c */
 void raft_wal_report(struct raft_wal *wal, u64 seq, u64 index, u64 term,
@@ -477,6 +579,8 @@ bool raft_wal_is_idle(const struct raft_wal *wal);
 int raft_wal_work_init(struct raft_wal *wal);
 void raft_wal_count_room(struct raft_wal *wal);
 bool raft_wal_gather(struct raft_wal *wal);
+int raft_wal_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec, u32 len);
+int raft_wal_write_state(struct raft_wal *wal);
 
 /* fault.c */
 #ifdef RAFT_FAULTS

@@ -94,7 +94,7 @@ static u64 reader_look(struct raft_wal *wal, struct raft_disk_state *st,
 }
 
 /* Was the log compacted or truncated since @st was read? */
-static bool has_moved(struct raft_wal *wal, const struct raft_disk_state *st)
+bool raft_wal_has_moved(struct raft_wal *wal, const struct raft_disk_state *st)
 {
 	bool moved;
 
@@ -158,7 +158,7 @@ static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 	rd->epoch = st->epoch;
 	reader_begin(rd, wal, st, near ? &rd->at : &from, index);
 	err = raft_wal_walk_to(&rd->walk, index);
-	if (err == -EILSEQ && has_moved(wal, st))
+	if (err == -EILSEQ && raft_wal_has_moved(wal, st))
 		err = -EAGAIN;
 	return err;
 }
@@ -204,7 +204,7 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 		rd->at = s->tail;
 		err = reader_next(s, &rec, &data);
 		if (err == -ENOENT)
-			err = has_moved(wal, st) ? -EAGAIN : -EILSEQ;
+			err = raft_wal_has_moved(wal, st) ? -EAGAIN : -EILSEQ;
 		if (err)
 			return done ? (int)done : err;
 		bytes += raft_entry_disk_bytes(rec.len);
@@ -219,7 +219,7 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 	return (int)done;
 }
 
-/* Like raft_wal_read(), but does not log damage. */
+/* Like raft_wal_read(), but does not report damage. */
 int raft_wal_read_quietly(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 			  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx)
 {
@@ -267,11 +267,11 @@ int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 {
 	int ret = raft_wal_read_quietly(wal, rd, first, n, max_bytes, fn, ctx);
 
-	if (ret == -EILSEQ)
-		pr_err_ratelimited("%s: node %u: entry %llu cannot be read: the log is damaged at entry %llu, byte %llu: %s\n",
-				   wal->name, wal->super.node_id,
-				   first, rd->walk.scan.bad.index,
-				   rd->walk.scan.bad.pos,
-				   raft_disk_reason_name(rd->walk.scan.bad.reason));
+	if (ret != -EILSEQ)
+		return ret;
+	pr_err_ratelimited("%s: node %u: entry %llu cannot be read: the log is damaged at entry %llu, byte %llu: %s\n",
+			   wal->name, wal->super.node_id, first, rd->walk.scan.bad.index,
+			   rd->walk.scan.bad.pos, raft_disk_reason_name(rd->walk.scan.bad.reason));
+	raft_wal_suspect(wal, &rd->walk.scan);
 	return ret;
 }

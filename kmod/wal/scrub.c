@@ -6,12 +6,13 @@
  * first checks the file's size, the superblock and the hard state.  Uncommitted entries are left
  * out, because one that is being truncated would look damaged until the truncation is durable.
  *
- * The scrub writes nothing, and never fails the log: memory may have the only copy of the entries.
- * A read error is not damage, or a short fault of shared storage would condemn every node's log.
+ * The scrub has repair.c rewrite the damage.  It never fails the log, because memory may have the
+ * only copy of the entries.  A read error counts as damage only while the disk answers other reads,
+ * or a short fault of shared storage would condemn every node's log.
  *
- * Context: a worker other than the log's own.  May block on the disk indefinitely.
+ * Context: a worker other than the log's own, unless noted otherwise.  May block on the disk
+ * indefinitely.
  */
-#include <linux/fadvise.h>
 #include <linux/fs.h>
 #include <linux/sched/mm.h>
 
@@ -19,81 +20,168 @@
 
 /* The number of records that fill one read if each has a block of its own. */
 #define SCRUB_RECORDS	(RAFT_SCRUB_READ / RAFT_DISK_BLOCK_MAX)
+#define REPAIR_TRIES	2	/* new damage may strike between a repair and its check */
 
-static int scrub_fetch(struct raft_wal_walk *w, u64 pos, u8 *buf, u32 len)
+static void tell_owner(struct raft_wal *wal)
 {
-	struct raft_wal_scrub *sc = &w->wal->scrub;
-	int err;
-
-	/* A disk can need seconds to give up on a sector, and the log's writes wait meanwhile. */
-	if (sc->error && pos < sc->error_pos + sc->error_len && sc->error_pos < pos + len)
-		return -EIO;
-	/* The page cache then reads just this range, and not its much larger read-ahead. */
-	if (w->wal->backend == &raft_wal_buffered)
-		vfs_fadvise(w->wal->file, pos, len, POSIX_FADV_WILLNEED);
-	/* A write may wait for this read, which must not queue behind other real-time logs. */
-	w->area->ioprio = READ_ONCE(w->wal->ioprio);
-	err = raft_wal_walk_read(w, pos, buf, len);
-	if (!err || err == -ENOMEM)
-		return err;
-	sc->error = err;
-	sc->error_pos = pos;
-	sc->error_len = len;
-	return -EIO;
+	if (wal->ops->damage)
+		wal->ops->damage(wal->ctx);
 }
 
-/* Returns 0, -ENOMEM, or -EIO for any other error. */
-static int scrub_read(void *walk, u64 pos, void *buf, u32 len)
+/* Raise the alarm.  Any context that may take the log's lock. */
+static void set_damaged(struct raft_wal *wal, const struct raft_disk_bad *bad)
 {
-	int err = 0;
-	u32 done;
-
-	for (done = 0; done < len && !err; done += RAFT_SCRUB_READ)
-		err = scrub_fetch(walk, pos + done, (u8 *)buf + done,
-				  min_t(u32, len - done, RAFT_SCRUB_READ));
-	return err;
-}
-
-static void scrub_walk_init(struct raft_wal *wal)
-{
-	struct raft_wal_reader *rd = wal->scrub.reader;
-
-	raft_wal_walk_init(&rd->walk, wal, &rd->area);
-	rd->walk.scan.read = scrub_read;
-}
-
-/* Check the size, the superblock and the hard state.  Returns -EILSEQ if they are damaged. */
-static int scrub_head(struct raft_wal *wal, struct raft_disk_bad *bad)
-{
-	struct raft_disk_scan *s = &wal->scrub.reader->walk.scan;
-	u64 generation;
-	int err;
+	bool known;
 
 	spin_lock(&wal->lock);
-	generation = wal->durable.generation;
+	known = wal->scrub.damaged;
+	WRITE_ONCE(wal->scrub.damaged, true);
 	spin_unlock(&wal->lock);
-	scrub_walk_init(wal);
-	s->size = i_size_read(wal->host);
-	/* An unplugged disk has no size.  Its content may be intact, so let the read fail. */
-	if (!s->size && S_ISBLK(wal->host->i_mode))
-		s->size = wal->super.data_end;
-	err = raft_disk_check_head(s, &wal->super, generation);
-	*bad = s->bad;
-	scrub_walk_init(wal);
-	return err;
+	if (known)
+		return;
+	pr_err("%s: node %u: the log no longer holds what the node wrote, at entry %llu, byte %llu: %s\n",
+	       wal->name, wal->super.node_id, bad->index, bad->pos,
+	       raft_disk_reason_name(bad->reason));
+	tell_owner(wal);
 }
 
-/* The alarm ends only after a whole pass without damage, so the next step begins a new pass. */
-static void scrub_found(struct raft_wal *wal, const struct raft_disk_bad *bad)
+/**
+ * raft_wal_suspect() - report damage that a reader or the worker has found
+ * @wal: log
+ * @s: the walk that has failed with -EILSEQ
+ *
+ * The next step of the scrub begins with that entry, and also judges a read error.
+ *
+ * Context: any that may take the log's lock.
+ */
+void raft_wal_suspect(struct raft_wal *wal, const struct raft_disk_scan *s)
+{
+	bool committed;
+
+	spin_lock(&wal->lock);
+	committed = s->bad.index <= wal->durable.commit;
+	if (committed)
+		WRITE_ONCE(wal->scrub.suspect, s->bad.index);
+	spin_unlock(&wal->lock);
+	if (committed && !raft_disk_next_is_unread(s))
+		set_damaged(wal, &s->bad);
+	tell_owner(wal);
+}
+
+static bool is_temporary(int err)
+{
+	return err == -EAGAIN || err == -ENOMEM || err == -ENXIO;
+}
+
+static const char *failure_text(int err)
+{
+	switch (err) {
+	case -ESTALE:
+		return "the file or device may be somebody else's";
+	case -ENOENT:
+		return "the damaged entries are not in memory";
+	case -EBADMSG:
+		return "the entries in memory do not match their checksums";
+	default:
+		return "the disk does not keep the rewritten blocks";
+	}
+}
+
+/* Record that the repair of @bad has ended with @err. */
+static void scrub_repair_ended(struct raft_wal *wal, const struct raft_disk_bad *bad, int err)
 {
 	struct raft_wal_scrub *sc = &wal->scrub;
 
-	if (!sc->damaged)
-		pr_err("%s: node %u: the log no longer holds what the node wrote, at entry %llu, byte %llu: %s. Stop no node until a backup has succeeded\n",
-		       wal->name, wal->super.node_id, bad->index, bad->pos,
-		       raft_disk_reason_name(bad->reason));
-	WRITE_ONCE(sc->damaged, true);
-	sc->in_pass = false;
+	sc->incomplete = true;
+	/* A read error that has gone away by itself is no damage. */
+	if (sc->rewrote || (err && !is_temporary(err)))
+		set_damaged(wal, bad);
+	if (sc->rewrote)
+		WRITE_ONCE(sc->repaired, true);
+	if (!err || is_temporary(err) || err == sc->logged_failure)
+		return;
+	pr_err("%s: node %u: the log cannot be repaired at byte %llu (error %d): %s. Stop no node until a backup has succeeded\n",
+	       wal->name, wal->super.node_id, bad->pos, err, failure_text(err));
+	sc->logged_failure = err;
+}
+
+/* Verify the head, and repair it.  Returns false if the step cannot go on to the entries. */
+static bool scrub_head(struct raft_wal *wal)
+{
+	struct raft_wal_scrub *sc = &wal->scrub;
+	struct raft_wal_reader *rd = sc->reader;
+	u64 writes = READ_ONCE(wal->writes);
+	bool was_away = sc->away;
+	struct raft_wal_head head;
+	int err;
+
+	err = raft_wal_verify_head(wal, &rd->walk, &rd->area, &head);
+	/* The first read may have overlapped a write of the hard state. */
+	if (err == -EILSEQ)
+		err = raft_wal_verify_head(wal, &rd->walk, &rd->area, &head);
+	/* raft_wal_probe() reports a disk that stays away, but reads only an idle, direct log. */
+	if (err == -EIO && was_away && (writes != sc->writes || wal->backend != &raft_wal_direct))
+		set_damaged(wal, &(struct raft_disk_bad) { RAFT_DISK_UNREAD });
+	sc->away = err == -EIO;
+	sc->writes = writes;
+	if (err != -EILSEQ)
+		return !err;
+	if (head.bad.reason != RAFT_DISK_UNREAD)
+		set_damaged(wal, &head.bad);
+	err = raft_wal_repair_head(wal);
+	scrub_repair_ended(wal, &head.bad, err);
+	/* The entries may still be worth verifying, but not in a file that has other content. */
+	return !err || head.bad.reason == RAFT_DISK_UNREAD;
+}
+
+static int scrub_entry(void *ctx, u64 index, const struct raft_entry *e, const u8 *data)
+{
+	return 0;
+}
+
+/* The reader has failed after @tries repairs.  Returns 0 to read again, or why the damage stays. */
+static int scrub_repair(struct raft_wal *wal, int tries)
+{
+	struct raft_wal_scrub *sc = &wal->scrub;
+	struct raft_disk_scan *s = &sc->reader->walk.scan;
+	struct raft_disk_bad bad = s->bad;
+	int err = -EIO;
+
+	if (raft_disk_next_is_unread(s))
+		bad.reason = RAFT_DISK_UNREAD;
+	else
+		set_damaged(wal, &bad);
+	/* A disk that loses the repair as well must not cause a loop. */
+	if (tries < REPAIR_TRIES) {
+		sc->error = 0;
+		err = raft_wal_repair_entry(wal, s, bad.index);
+	}
+	/* Find out whether the whole disk is away, or has become somebody else's. */
+	if (err && !is_temporary(err))
+		err = raft_wal_repair_head(wal) ?: err;
+	scrub_repair_ended(wal, &bad, err);
+	/* The compaction after a snapshot would write to the file, so that too must be ours. */
+	sc->needs_snapshot |= err && !is_temporary(err) && err != -ESTALE;
+	return err;
+}
+
+/* Verify up to @n entries from @first on, and repair them.  Returns their number, or an errno. */
+static int scrub_verify(struct raft_wal *wal, u64 first, u32 n)
+{
+	struct raft_wal_scrub *sc = &wal->scrub;
+	int ret;
+
+	for (int tries = 0; ; tries++) {
+		ret = raft_wal_read_quietly(wal, sc->reader, first, n, RAFT_SCRUB_READ, scrub_entry,
+					    NULL);
+		if (ret != -EILSEQ)
+			return ret;
+		ret = scrub_repair(wal, tries);
+		if (ret)
+			return is_temporary(ret) ? -EAGAIN : -EILSEQ;
+		/* Damage tends to be contiguous, so the step goes on for as long as it finds more. */
+		sc->left = max(sc->left, sc->step_bytes);
+	}
 }
 
 static void scrub_pass_begin(struct raft_wal *wal)
@@ -104,44 +192,60 @@ static void scrub_pass_begin(struct raft_wal *wal)
 	sc->at = wal->durable.base;
 	sc->last = min(wal->durable.commit, wal->durable.durable);
 	spin_unlock(&wal->lock);
-	sc->step_bytes = raft_scrub_step_bytes(READ_ONCE(wal->used));
-	sc->incomplete = false;
+	/* A file that was emptied or replaced must not wait hours for its repair. */
+	sc->step_bytes = sc->suspect_all ? U64_MAX : raft_scrub_step_bytes(READ_ONCE(wal->used));
+	sc->incomplete = sc->rewrote;
+	sc->suspect_all = false;
 	sc->in_pass = true;
 }
 
+/* The alarm ends only after a whole pass without damage. */
 static void scrub_pass_end(struct raft_wal *wal)
 {
 	struct raft_wal_scrub *sc = &wal->scrub;
+	bool ends;
 
 	sc->in_pass = false;
 	if (sc->incomplete)
 		return;
-	if (sc->damaged)
-		pr_info("%s: node %u: the log is intact again\n", wal->name, wal->super.node_id);
-	WRITE_ONCE(sc->damaged, false);
 	sc->logged = false;
+	sc->logged_failure = 0;
+	spin_lock(&wal->lock);
+	ends = sc->damaged && !sc->suspect;
+	if (ends)
+		WRITE_ONCE(sc->damaged, false);
+	spin_unlock(&wal->lock);
+	if (!ends)
+		return;
+	pr_info("%s: node %u: the log is intact again\n", wal->name, wal->super.node_id);
+	tell_owner(wal);
 }
 
 /* Returns false if the step cannot go on to the entries. */
 static bool scrub_step_begin(struct raft_wal *wal)
 {
 	struct raft_wal_scrub *sc = &wal->scrub;
-	struct raft_disk_bad bad;
-	int err;
+	struct raft_wal_reader *rd = sc->reader;
+	u64 suspect;
 
 	sc->error = 0;
-	err = scrub_head(wal, &bad);
-	/* The first read may have overlapped a write of the hard state. */
-	if (err == -EILSEQ)
-		err = scrub_head(wal, &bad);
-	if (err == -EILSEQ) {
-		scrub_found(wal, &bad);
-		return false;
-	}
 	if (!sc->in_pass)
 		scrub_pass_begin(wal);
-	sc->incomplete |= !!err;
+	if (!scrub_head(wal)) {
+		sc->in_pass = false;
+		return false;
+	}
+	if (sc->suspect_all)
+		scrub_pass_begin(wal);
 	sc->left = sc->step_bytes;
+	raft_wal_walk_init(&rd->walk, wal, &rd->area);
+	rd->walk.scan.read = raft_wal_verify_read;
+	spin_lock(&wal->lock);
+	suspect = sc->suspect;
+	WRITE_ONCE(sc->suspect, 0);
+	spin_unlock(&wal->lock);
+	if (suspect && scrub_verify(wal, suspect, 1) == -ENOMEM)
+		sc->incomplete = true;
 	return true;
 }
 
@@ -151,6 +255,15 @@ static void scrub_step_end(struct raft_wal *wal)
 
 	raft_wal_reader_free(sc->reader);
 	sc->reader = NULL;
+	if (sc->rewrote)
+		pr_warn("%s: node %u: damaged blocks of the log were written again from memory: check the disk\n",
+			wal->name, wal->super.node_id);
+	if (sc->needs_snapshot) {
+		WRITE_ONCE(sc->snapshot_requests, sc->snapshot_requests + 1);
+		tell_owner(wal);
+	}
+	sc->rewrote = false;
+	sc->needs_snapshot = false;
 	if (!sc->error || (sc->logged && sc->logged_pos == sc->error_pos))
 		return;
 	pr_warn("%s: node %u: the log cannot be read back near byte %llu (error %d): check the disk\n",
@@ -159,20 +272,16 @@ static void scrub_step_end(struct raft_wal *wal)
 	sc->logged_pos = sc->error_pos;
 }
 
-/* The next entry is unreadable.  Only a mark tells where a later record begins. */
-static void scrub_skip(struct raft_wal *wal)
+/* The next entry stays damaged.  Only a mark tells where a later record begins. */
+static bool scrub_skip(struct raft_wal *wal)
 {
 	struct raft_wal_scrub *sc = &wal->scrub;
 
-	sc->incomplete = true;
 	spin_lock(&wal->lock);
 	sc->in_pass = raft_wal_mark_after(wal, sc->at.index, &sc->at);
 	spin_unlock(&wal->lock);
-}
-
-static int scrub_entry(void *ctx, u64 index, const struct raft_entry *e, const u8 *data)
-{
-	return 0;
+	/* A bad sector has held up the log's writes for long enough. */
+	return sc->in_pass && !sc->error;
 }
 
 /* Verify the next few entries.  Returns their bytes in the file, or 0 to end the step. */
@@ -192,14 +301,11 @@ static u64 scrub_entries(struct raft_wal *wal)
 			scrub_pass_end(wal);
 			return 0;
 		}
-		ret = raft_wal_read_quietly(wal, rd, sc->at.index + 1,
-					    min_t(u64, sc->last - sc->at.index, SCRUB_RECORDS),
-					    RAFT_SCRUB_READ, scrub_entry, NULL);
+		ret = scrub_verify(wal, sc->at.index + 1,
+				   min_t(u64, sc->last - sc->at.index, SCRUB_RECORDS));
 	} while (ret == -ENODATA);
-	if (ret == -EIO || (ret == -EILSEQ && raft_disk_next_is_unread(&rd->walk.scan)))
-		scrub_skip(wal);
-	else if (ret == -EILSEQ)
-		scrub_found(wal, &rd->walk.scan.bad);
+	if (ret == -EILSEQ)
+		return scrub_skip(wal) ? RAFT_SCRUB_READ : 0;
 	if (ret <= 0)
 		return 0;
 	bytes = raft_disk_distance(&wal->super, &sc->at, &rd->at);
@@ -248,7 +354,18 @@ bool raft_wal_scrub(struct raft_wal *wal)
 	return more;
 }
 
-/* Has the scrub found that the file lacks something that was written to it?  Any context. */
+/* Fill in @d with the findings of the scrub and of the log's readers.  Any context. */
+void raft_wal_damage(const struct raft_wal *wal, struct raft_wal_damage *d)
+{
+	const struct raft_wal_scrub *sc = &wal->scrub;
+
+	d->damaged = READ_ONCE(sc->damaged);
+	d->repaired = READ_ONCE(sc->repaired);
+	d->suspected = READ_ONCE(sc->suspect);
+	d->snapshot_requests = READ_ONCE(sc->snapshot_requests);
+}
+
+/* Does the file lack something that was written to it, or did it in the last pass?  Any context. */
 bool raft_wal_is_damaged(const struct raft_wal *wal)
 {
 	return READ_ONCE(wal->scrub.damaged);

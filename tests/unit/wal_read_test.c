@@ -4,7 +4,7 @@
  *
  * Each fault is tried at each position.  A read may fail, and the log may stop.  But no reader may
  * get a wrong entry, and no entry may be missing at the next start.  The scrub must report the
- * corruption, and nothing else.
+ * damage, and nothing else.  These logs have no entries in memory: wal_repair_test.c tests repairs.
  */
 #include "mem_disk.h"
 #include "lib/payload.h"
@@ -540,25 +540,27 @@ static void begin_wrapped(void)
 
 static void test_scrub_read_errors(void)
 {
-	u32 alarms = 0, missed = 0;
+	u32 alarms = 0;
 
 	begin_wrapped();
-	for (u64 pos = 0; pos < disk.size; pos += 3 * BLOCK) {
+	wrong = 0;
+	for (u64 pos = RING; pos < disk.size; pos += 3 * BLOCK) {
+		unreadable(0, 0);
+		scrub(1);
+		scrub(1);
 		unreadable(pos, pos + BLOCK);
 		disk.bad_error = pos / BLOCK % 2 ? -EILSEQ : -EIO;
-		alarms += !!scrub(3);
+		alarms += !!scrub(1);
+		refused = 0;
+		log_read(61);
+		wrong += raft_wal_is_damaged(wal) != !!refused;
 	}
-	unreadable(0, disk.size);
-	ok(!alarms && !scrub(40), "no read error raises the alarm, wherever it is");
+	ok(alarms && !wrong, "a read error raises the alarm if, and only if, it hides an entry");
 	end();
-	for (u64 pos = 0; pos < MIB / 2; pos += 5 * BLOCK) {
-		begin_committed(4, 30000, 50);
-		unreadable(pos, pos + BLOCK);
-		memset(disk.medium + MIB, 0, 65536);
-		missed += !scrub(6);
-		end();
-	}
-	ok(!missed, "the pass continues behind a read error");
+	begin_wrapped();
+	unreadable(0, disk.size);
+	ok(!scrub(40), "a disk that is away raises none");
+	end();
 }
 
 static void test_scrub_hidden_damage(void)

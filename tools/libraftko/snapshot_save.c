@@ -225,6 +225,9 @@ static void begin(struct raftko *r)
 	s->requested = false;
 	/* Keep a quarter of the entries, so that a slightly lagging follower needs no snapshot. */
 	s->keep = is_full(r) || s->index < r->status.first ? 0 : (s->index - r->status.first) / 4;
+	/* A start reads no entry after a damaged one, even if the snapshot covers that entry. */
+	if (r->status.state & RAFT_STATUS_LOG_DAMAGED)
+		s->keep = 0;
 	rko_stream_set(&s->file, rko_snapshot_file(r));
 	if (!s->file) {
 		failed(r, directory(r), -errno);

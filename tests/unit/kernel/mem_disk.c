@@ -56,6 +56,10 @@ static ssize_t mem_write_iter(struct kiocb *iocb, struct iov_iter *from)
 	if (d->off)
 		return -EIO;
 	d->writes++;
+	d->last_pos = pos;
+	d->last_len = len;
+	if (d->remaps && pos <= d->bad_from && d->bad_to <= pos + len)
+		d->bad_until = 0;
 	if (d->during)
 		d->during();
 	kernel_copy(from, d->cache + pos, len, false);
@@ -98,6 +102,16 @@ static ssize_t mem_read_iter(struct kiocb *iocb, struct iov_iter *to)
 			    d->cache) + i, min(pos + len - i, (u64)MEM_SECTOR), true);
 	iocb->ki_pos += (s64)len;
 	return (ssize_t)len;
+}
+
+int vfs_fallocate(struct file *file, int mode, s64 pos, s64 len)
+{
+	struct mem_disk *d = disk_of(file);
+
+	if (mode)
+		return -EOPNOTSUPP;
+	d->inode.i_size = max(d->inode.i_size, (u64)(pos + len));
+	return 0;
 }
 
 int vfs_fsync_range(struct file *file, s64 from, s64 to, int datasync)

@@ -37,12 +37,15 @@
  * @bad_to: end of that range
  * @bad_until: the kernel_ms at which the range becomes readable
  * @bad_error: error of a direct read of the range; a buffered read gets -EIO
+ * @remaps: a write of the whole range makes it readable
  * @away: the device is gone, so all direct reads fail
  * @crash_in: number of writes and syncs until the power fails; -1: never
  * @off: the power has failed
  * @during: optional hook, called during each write
  * @before_read: optional hook, called before each read
  * @writes: number of writes started
+ * @last_pos: position of the last write
+ * @last_len: its length
  * @bytes_read: total length of all reads
  */
 struct mem_disk {
@@ -69,12 +72,15 @@ struct mem_disk {
 	u64 bad_to;
 	u64 bad_until;
 	int bad_error;
+	bool remaps;
 	bool away;
 	int crash_in;
 	bool off;
 	void (*during)(void);
 	void (*before_read)(void);
 	u64 writes;
+	u64 last_pos;
+	u64 last_len;
 	u64 bytes_read;
 };
 
