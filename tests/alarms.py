@@ -19,13 +19,14 @@ KINDS = [
      r"alert_fires \S+ (\w+)"),
     ("alert_ends", "tools/dist/monitoring/alerts.yml", r"- alert: (\w+)", r"alert_ends \S+ (\w+)"),
     ("status_says", "tools/raftctl/status/status*.c tools/raftctl/common/alarm.c "
-     "tools/raftctl/common/moved.c",
+     "tools/raftctl/common/moved.c tools/raftctl/common/conditions.c",
      r'"  (?!ALARM +node %u %s)([A-Z]{3,} [^"]*)"',
      r"status_says \S+ " + QUOTED),
     # The table that completes "ALARM node %u %s".
     ("status_says", "tools/raftctl/common/alarm.c", r'\[RAFT_ALARM_\w+\] = {\s*"\w+", "([^"]+)"',
      r"status_says \S+ .ALARM +node \S+ ([^'\"]+)"),
-    ("top_says", "tools/raftctl/common/health*.[ch]", r'trouble\(h, "([A-Z ]+)"',
+    ("top_says", "tools/raftctl/common/health.[ch] tools/raftctl/common/conditions.c",
+     r'(?:trouble\(h, |\.word = )"([A-Z ]+)"',
      r"(?:top_says|diagnosed|unhealthy) \S+ \S+ " + QUOTED),
     ("klog_gets", "kmod/*/*.c", LEVEL + r'\s*"([^"]{10,})"',
      r"(?<!! )(?<!if )klog_(?:gets|has) " + QUOTED),

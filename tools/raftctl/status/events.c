@@ -4,6 +4,7 @@
  *
  * The kernel counts changes of role, term, leader, membership and failure. This command prints the
  * difference between two status queries, so it misses a change that is reverted in between.
+ * The kernel does not count changes of the node's conditions, so the command also polls.
  */
 #include "status.h"
 
@@ -17,6 +18,8 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#define POLL_MS	1000
 
 struct events_args {
 	bool json;
@@ -93,6 +96,24 @@ static const char *membership(const struct raft_ioc_status *st)
 	return st->state & RAFT_STATUS_MEMBER ? "yes" : "no";
 }
 
+static bool conditions_differ(const struct raft_ioc_status *a, const struct raft_ioc_status *b)
+{
+	ctl_for_each_condition(c)
+		if (ctl_condition_holds(c, a) != ctl_condition_holds(c, b))
+			return true;
+	return false;
+}
+
+static void field_conditions(struct raft_json *j, const struct raft_ioc_status *st)
+{
+	if (j) {
+		ctl_conditions_json(j, st);
+	} else {
+		fputs(" conditions:", stdout);
+		ctl_conditions_names(stdout, st);
+	}
+}
+
 /* Print the fields that differ from @old, or all fields if @old is NULL. */
 static void group_line(const struct events_args *args, struct raft_json *j,
 		       const struct raft_ioc_status *st,
@@ -116,6 +137,9 @@ static void group_line(const struct events_args *args, struct raft_json *j,
 	}
 	if (!old || old->config_index != st->config_index)
 		field_u64(j, "config", st->config_index);
+	/* The first line of a healthy node has no such field. */
+	if (conditions_differ(st, old ?: &(struct raft_ioc_status) { }))
+		field_conditions(j, st);
 	line_end(j);
 }
 
@@ -124,7 +148,8 @@ static bool group_differs(const struct raft_ioc_status *a,
 {
 	return a->role != b->role || a->term != b->term ||
 	       a->leader != b->leader || a->failed != b->failed ||
-	       a->state != b->state || a->config_index != b->config_index;
+	       a->state != b->state || a->config_index != b->config_index ||
+	       conditions_differ(a, b);
 }
 
 /* @event is "exists", "create", "change" or "destroy". */
@@ -196,9 +221,8 @@ static int changes_print(int fd, const struct events_args *args,
 
 	for (;;) {
 		old = *snap;
-		ret = ctl_wait(fd, RAFT_WAIT_CHANGE, old.st.events,
-			       RAFT_WAIT_FOREVER, &result);
-		if (!ret)
+		ret = ctl_wait(fd, RAFT_WAIT_CHANGE, old.st.events, POLL_MS, &result);
+		if (!ret || ret == -ETIMEDOUT)
 			ret = raft_ioc_status(fd, &snap->st, snap->peers);
 		if (ret == -ECANCELED || ret == -ENODEV) {
 			line_begin(args, j, "destroy", "group", old.st.name);
@@ -298,7 +322,7 @@ const struct ctl_command ctl_events_command = {
 	.name = "events",
 	.run = ctl_events,
 	.args = "[NAME] [--now] [--json]",
-	.help = "print each change of role, term, leader or membership",
+	.help = "print each change of role, term, leader, members or conditions",
 	.options =
 		CTL_GROUP_OPTION
 		"--now               print only the current state\n"
