@@ -47,8 +47,9 @@ t_snapshot_deleted_everywhere() {
 	for i in 1 2 3; do
 		unhealthy $i $i 'LOG DELETED' --strict --timeout 1s
 		on_machine $i 'raftctl down g && raftctl up g --fresh'
-		passes $i --cluster --timeout 60s
+		passes $i --timeout 60s
 	done
+	passes 1 --cluster --timeout 60s
 	for i in 1 2 3; do on_machine $i 'raftctl down g --no-transfer'; done
 	for i in 1 2 3; do on_machine $i 'raftctl up g'; done
 	for i in 1 2 3; do is "$(snap $i --save -)" kept "the state of node $i"; done

@@ -141,6 +141,12 @@ long "the scrub raises no false alarm on XFS" t_scrub_xfs
 t_scrub_btrfs() { mounted btrfs 200; scrub_beside_work; }
 long "the scrub raises no false alarm on btrfs" t_scrub_btrfs
 
+t_repair_xfs() { mounted xfs 300; repairs_files emptied with_hole put_back one_byte; }
+long "damaged logs are repaired on XFS" t_repair_xfs
+
+t_repair_btrfs() { mounted btrfs 200; repairs_files emptied with_hole put_back one_byte; }
+long "damaged logs are repaired on btrfs" t_repair_btrfs
+
 # A write that updated the file's times would wait for space in the journal, which the flood fills.
 t_xfs_flood() {
 	local term

@@ -6,85 +6,8 @@
 # shellcheck source=tests/module/scrub.sh
 . "$TOP/tests/module/scrub.sh"
 
-# Most cases run at the scrub's real pace. A long election timeout makes the wait cheap to simulate.
 # shellcheck disable=SC2034 # lib.sh reads it
 TEST_LIMIT=3000
-slow_cluster() { RAFT_ET=10s RAFT_LOG=/mnt/tfs/%n.log cluster g "$@"; }
-next_step() { sleep 320; }
-
-# ext4_on TARGET...: mounts a new ext4 at /mnt/tfs, on a device-mapper target over $TMP/image.
-ext4_on() {
-	truncate -s 48M "$TMP/image"
-	disk=$(losetup --find --show "$TMP/image")
-	dmsetup create fs --table "0 98304 $1 $disk 0 ${*:2}"
-	mkfs.ext4 -q -b 4096 -E lazy_itable_init=0 /dev/mapper/fs
-	mkdir -p /mnt/tfs
-	mount -o strictatime /dev/mapper/fs /mnt/tfs
-}
-
-# spoil_on_disk TEXT: changes a sector beneath the file system and its page cache.
-spoil_on_disk() { sync; spoil "$TMP/image" "$(offset_in "$1" "$TMP/image")"; }
-
-# remedy_saves_all COMMAND...: COMMAND, with a log's path added, damages the logs of all three nodes.
-remedy_saves_all() {
-	local i
-	ext4_on linear
-	slow_cluster 3 -s 4M
-	lines a 50 | propose g "$leader" -q
-	sleep 5
-	for i in 1 2 3; do dd if="/mnt/tfs/$i.log" of="$TMP/$i.log" bs=1M iflag=direct status=none; done
-	lines b 50 | propose g "$leader" -q
-	# After a restart, a node must have loaded its entries into memory again.
-	raft_down g 1
-	raft_up g 1
-	same_logs g 1 2 3
-	sleep 5
-	scrape 1
-	for i in 1 2 3; do "$@" "/mnt/tfs/$i.log"; done
-	lines c 50 | propose g 2 -q
-	next_step
-	for i in 1 2 3; do
-		unhealthy $i $i 'LOG DAMAGED' --strict --timeout 1s
-		klog_gets "node $i: the log no longer holds what the node wrote"
-		passes $i
-	done
-	status_says 1 'WARNING  the log is damaged'
-	alert_fires 1 RaftLogMoved node=1
-	ctl 1 backup g "$TMP/backup" --local
-	for i in 1 2 3; do
-		raft_down g $i
-		rm "/mnt/tfs/$i".*
-		raft_up g $i
-		passes $i --cluster --timeout 120s
-	done
-	for i in 1 2 3; do ctl $i down g --no-transfer; done
-	raft_up g 1 2 3
-	raft_wait_leader g 1 2 3
-	ctl 1 read g
-	same_logs g 1 2 3
-	for i in a b c; do once 50 $i; done
-	for i in 1 2 3; do ctl $i down g --no-transfer; done
-	on_machine 1 "raftctl restore g $TMP/backup --force"
-	raft_log g 1 | diff - "$TMP/log"
-}
-
-t_scrub_emptied() { remedy_saves_all truncate -s 0; }
-t "emptied logs are reported, and the remedy saves every command" t_scrub_emptied
-
-t_scrub_hole() { remedy_saves_all fallocate --punch-hole --offset 16K --length 8K; }
-t "logs with a hole are reported, and the remedy saves every command" t_scrub_hole
-
-put_back() { dd if="$TMP/${1##*/}" of="$1" conv=notrunc,fsync status=none; }
-t_scrub_old_copy() { remedy_saves_all put_back; }
-t "logs that an old copy has overwritten are reported, and the remedy saves every command" t_scrub_old_copy
-
-change_sector() {
-	local block
-	block=$(debugfs -R "bmap /${1##*/} 4" /dev/mapper/fs 2>/dev/null)
-	head -c 512 /dev/urandom | dd of="$TMP/image" bs=512 seek=$((block * 8)) conv=notrunc status=none
-}
-t_scrub_sector() { remedy_saves_all change_sector; }
-t "logs with a changed sector are reported, and the remedy saves every command" t_scrub_sector
 
 t_scrub_guards() {
 	local command
@@ -92,7 +15,8 @@ t_scrub_guards() {
 	lines a 20 | propose g 1 -q
 	sleep 5
 	spoil "$TMP/node1/lib/g.log" "$(offset_in a-10 "$TMP/node1/lib/g.log")"
-	next_step
+	# The alarm lasts from the step that repairs the log until the next step.
+	while faults_are 1 none; do sleep 10; done
 	top_says 1 1 'LOG DAMAGED'
 	status_says 1 'stop no node until a backup has succeeded'
 	unhealthy 1 1 'LOG DAMAGED' --may-stop --timeout 1s
@@ -146,11 +70,17 @@ t_scrub_lacks() {
 }
 t "a node that has found its damage at the start raises no second alarm" t_scrub_lacks
 
+put_until_snapshot() {
+	ns 1 curl -sf -d '{"key":"eA==","value":"eA=="}' http://127.0.0.1:2379/v3/kv/put >/dev/null
+	at_least 1 snapshot 1
+}
+
 t_scrub_snapshot_emptied() {
 	RAFT_ET=10s cluster g 1 -s 1M
 	ns 1 "$RAFT_TOOLS/raft-etcd" --group g 2>"$TMP/daemon" &
 	until_true ns 1 curl -sf -d '{"key":"a2V5","value":"a2VwdA=="}' http://127.0.0.1:2379/v3/kv/put
-	until_true at_least 1 snapshot 1
+	ctl 1 set g SnapshotAt=1
+	until_true put_until_snapshot
 	truncate -s 0 "$RAFT_DIR"/g.1.snap.?
 	next_step
 	klog_gets 'the snapshot up to entry .* is damaged'
@@ -183,12 +113,9 @@ t_scrub_snapshot_sector() {
 }
 t "the scrub writes nothing, and finds a changed sector of a cached snapshot" t_scrub_snapshot_sector 1
 
-# bad_block TEXT: makes the block with this text unreadable.
-bad_block() { dmsetup message fs 0 addbadblock $(($(offset_in "$1" "$TMP/image") / 4096)); }
-
 t_scrub_read_errors() {
 	ext4_on dust 4096
-	RAFT_LOG=/mnt/tfs/log cluster g 1 -s 4M SnapshotAt=100
+	RAFT_LOG=/mnt/tfs/log cluster g 1 -s 4M SnapshotAt=100 Memory=256K
 	echo IN-THE-SNAPSHOT >"$TMP/state"
 	snap 1 --file "$TMP/state" --index "$(ctl 1 propose -g g state)"
 	ctl 1 propose -g g FIRST-ENTRY
@@ -196,18 +123,21 @@ t_scrub_read_errors() {
 	ctl 1 propose -g g LAST-ENTRY
 	sleep 5
 	bad_block IN-THE-SNAPSHOT
-	bad_block FIRST-ENTRY
 	dmsetup message fs 0 enable
 	hurry 1
 	more_scrubs 1 1 1
-	klog_gets 'the log cannot be read back near byte'
 	klog_gets 'snapshot file . cannot be read back near byte'
 	no_alarm
 	passes 1 --strict
-	spoil_on_disk LAST-ENTRY
+	bad_block FIRST-ENTRY
 	top_says 1 1 'LOG DAMAGED'
+	klog_gets 'the log cannot be read back near byte'
+	klog_gets 'the log cannot be repaired at byte .*not in memory'
+	spoil_on_disk LAST-ENTRY
+	klog_gets 'written again from memory'
+	unhealthy 1 1 'LOG DAMAGED' --strict --timeout 1s
 }
-t "read errors are logged without an alarm, and damage behind them is found" t_scrub_read_errors 1
+t "an unreadable, evicted entry is an alarm, and damage behind it is repaired" t_scrub_read_errors 1
 
 t_scrub_vanished() {
 	truncate -s 4M "$TMP/image"
