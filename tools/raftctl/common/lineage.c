@@ -4,9 +4,7 @@
  */
 #include "lineage.h"
 
-#include <dirent.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "format/frag.h"
@@ -23,27 +21,4 @@ uint64_t ctl_lineage(const char *name, uint64_t old_id)
 	for (int i = 0; i < 8; i++)
 		lineage = lineage << 8 | hash[i];
 	return lineage & RAFT_LINEAGE_MASK ?: RAFT_LINEAGE_MASK;
-}
-
-/* Was @conf restored from another group that is still configured here, as for a rehearsal? */
-bool ctl_is_rehearsal(const struct raft_conf *conf)
-{
-	struct dirent **list = NULL;
-	int n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
-	FILE *quiet = fopen("/dev/null", "we");
-	struct raft_conf other;
-	char path[PATH_MAX];
-	bool found = false;
-
-	for (int i = 0; i < n; i++) {
-		snprintf(path, sizeof(path), RAFT_CONF_DIR "/%s", list[i]->d_name);
-		free(list[i]);
-		if (!raft_conf_load(&other, path, 0, quiet ?: stderr))
-			found |= ctl_lineage(conf->name, other.group_id) ==
-				 (conf->group_id & RAFT_LINEAGE_MASK);
-	}
-	free(list);
-	if (quiet)
-		fclose(quiet);
-	return found;
 }

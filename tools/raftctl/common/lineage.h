@@ -8,6 +8,5 @@
 #include "common.h"
 
 uint64_t ctl_lineage(const char *name, uint64_t old_id);
-bool ctl_is_rehearsal(const struct raft_conf *conf);
 
 #endif /* _RAFTCTL_LINEAGE_H */

@@ -90,6 +90,17 @@ t_rehearsal_unnamed() {
 }
 t "a program that names no group never gets a rehearsal, and gets its own afterwards" t_rehearsal_unnamed 1
 
+t_restore_beside_copy() {
+	create
+	backed_up
+	cp "$TMP"/node1/etc/g{,-before}.conf
+	on 1 leave g --force
+	restores 1
+	on 1 propose new
+	has_log 1 'old new'
+}
+t "a kept copy of the old configuration does not make a restore a rehearsal" t_restore_beside_copy 1
+
 t_conf_copied() {
 	create
 	joins 2 --learner
