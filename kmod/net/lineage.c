@@ -6,7 +6,7 @@
  * is only the group's id.  That is shorter than the query, and is no datagram of ours, so two nodes
  * can never keep answering each other.
  *
- * Context: the owner thread.  A query walks all groups of the endpoint, so queries are rate-limited.
+ * Context: the owner thread.  A query walks all groups of the endpoint, so it is rate-limited.
  */
 #include <linux/ktime.h>
 #include <linux/uio.h>

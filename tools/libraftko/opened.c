@@ -28,7 +28,7 @@ struct opened {
 	uint64_t id;
 	uint64_t history;
 	uint64_t number;
-	_Atomic uint64_t *shared;
+	atomic_uint_least64_t *shared;
 };
 
 static struct opened slots[RKO_BUCKETS];

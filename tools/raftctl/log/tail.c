@@ -78,8 +78,8 @@ static bool snapshot_print(const struct raft_record *r, struct tail_args *args)
 		printf("%" PRIu64 "\t%" PRIu64 "\tsnapshot\t\n",
 		       (uint64_t)r->index, (uint64_t)r->term);
 	} else if (args->has_place && !args->is_watched) {
-		ctl_warn("the log was compacted up to index %" PRIu64 ", which may have dropped unread commands; to go on without them, use --from %" PRIu64,
-			 (uint64_t)r->index, (uint64_t)r->index + 1);
+		ctl_warn("the log was compacted up to index %ju, which may have dropped unread commands; to go on without them, use --from %ju",
+			 (uintmax_t)r->index, (uintmax_t)r->index + 1);
 		args->has_gap = true;
 		return false;
 	} else if (has_retention(args->fd)) {
@@ -89,6 +89,7 @@ static bool snapshot_print(const struct raft_record *r, struct tail_args *args)
 		ctl_warn("a snapshot has the commands up to %" PRIu64
 			 "; going on after it", (uint64_t)r->index);
 	}
+	args->has_place = true;
 	return !ferror(stdout);
 }
 
@@ -285,7 +286,6 @@ static int tail_run(struct tail_args *args)
 		close(fd);
 		return CTL_FAILED;
 	}
-	args->has_place = args->has_last || from > 1 || is_at_end(fd);
 	args->is_watched = !args->no_follow && isatty(STDOUT_FILENO);
 	if (args->has_last && !args->last && !args->no_follow)
 		ret = next_find(fd, &from);
@@ -294,6 +294,8 @@ static int tail_run(struct tail_args *args)
 	if (!ret && (args->has_last || args->has_from) &&
 	    lseek(fd, from, SEEK_SET) < 0)
 		ret = -errno;
+	/* With --last N, a gap before the first command is no different from a later start. */
+	args->has_place = args->from > 1 || (args->has_last && !args->last) || is_at_end(fd);
 	if (!ret && !args->no_follow && fcntl(fd, F_SETFL, 0))
 		ret = -errno;
 	if (!ret)

@@ -30,7 +30,7 @@ void rivals_note(struct rivals *rivals, const struct raft_conf *old,
 			rivals->members[rivals->n++] = members[i];
 }
 
-/* @file is a configuration that raftctl leave has moved.  Its log is in a folder of the same name. */
+/* raftctl leave has moved the configuration @file, and its log, to folders of the same name. */
 static void left_members_note(struct rivals *rivals, const struct raft_conf *old, char *file)
 {
 	struct raft_membership stored = { };
@@ -88,7 +88,7 @@ static int answer_await(struct pollfd *p, unsigned int n, uint64_t own_id)
 		if (poll(p, n, (end - now) / RAFT_NS_PER_MS + 1) <= 0)
 			continue;
 		for (unsigned int i = 0; i < n; i++)
-			if (p[i].revents && recv(p[i].fd, &id, sizeof(id), MSG_TRUNC) == sizeof(id) &&
+			if (recv(p[i].fd, &id, sizeof(id), MSG_TRUNC) == sizeof(id) &&
 			    le64toh(id) != own_id && !((le64toh(id) ^ own_id) & RAFT_LINEAGE_MASK))
 				return i;
 	}

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # cluster sets $leader
 # tail.sh - raftctl tail neither skips commands nor takes old ones for new ones, and then succeeds.
 # machine: um
 
@@ -16,7 +17,7 @@ t_tail_from_gap() {
 	at=$(ctl 1 propose -g g first)
 	compacted
 	refused 1 "may have dropped unread commands.* --from $(($(<"$TMP/base") + 1))\$" ctl 1 tail g --from $((at + 1)) --no-follow
-	is "$(<"$TMP/out")" "" "the output"
+	is "$(output cat "$TMP/out")" "" "the output"
 	is "$(ctl 1 tail g --from $(($(<"$TMP/base") + 1)) --no-follow)" later "the output after the advice"
 	is "$(ctl 1 tail g --no-follow; ctl 1 tail g --last 5 --no-follow)" $'later\nlater' "the output without --from"
 	ctl 1 tail g --from $((at + 1)) --no-follow --json >"$TMP/out"
@@ -44,6 +45,14 @@ t_tail_overtaken() {
 	is "$code $(<"$TMP/slow")" "1 first" "the status and the output"
 	! wait $empty || fail "a tail that began on an empty log has succeeded"
 	grep -q 'may have dropped' "$TMP/empty.err"
+	# This reader has seen only a snapshot.
+	ctl 1 snapshot g --empty
+	follows late
+	until_true grep -q 'going on after it' "$TMP/late.err"
+	kill -STOP $reader
+	compacted
+	kill -CONT $reader
+	! wait $reader || fail "a tail that began at a snapshot has succeeded"
 }
 t "a tail that compaction has overtaken fails" t_tail_overtaken 1
 

@@ -14,13 +14,13 @@ old_files() {
 	sleep 120
 	touch -d '40 days ago' /mnt/tfs/log*
 }
-cleanable() { output find /mnt/tfs -type f -mtime +30; }
+cleanable() { find /mnt/tfs -type f -mtime +30; }
 
 t_cleaner() {
 	old_files
 	is "$(cleanable | wc -l)" 3 "the old files"
 	sleep 4000
-	is "$(cleanable)" "" "the old files after an hour"
+	is "$(output cleanable)" "" "the old files after an hour"
 	# An operator may still do all this to a running log.
 	chmod 640 /mnt/tfs/log
 	mv /mnt/tfs/log /mnt/tfs/moved
@@ -39,7 +39,7 @@ t_cleaner_frozen() {
 	fsfreeze --unfreeze /mnt/tfs
 	trap - EXIT
 	sleep 320
-	is "$(cleanable)" "" "the old files after the thaw"
+	is "$(output cleanable)" "" "the old files after the thaw"
 }
 t "a frozen file system only postpones the update of the files' times" t_cleaner_frozen 1
 
