@@ -331,7 +331,7 @@ int raft_snapshot_check(const u8 *meta, u64 len, const struct raft_snapshot *s)
 	return raft_image_decode(NULL, s, meta, len);
 }
 
-/* Does @buf begin with an image of any snapshot, with a valid checksum? Callable from any context. */
+/* Does @buf begin with an image that has a valid checksum? Callable from any context. */
 bool raft_image_is_intact(const u8 *buf, u64 len)
 {
 	return len >= sizeof(struct image_head) && head_ok((const void *)buf, buf, len);

@@ -17,7 +17,7 @@
 #include "lib/payload.h"
 #include "internal.h"
 
-#define STARTS_MAX	(1 << 22)	/* bits; older entries cannot be recalled */
+#define STARTS_MAX	4194304	/* bits; older entries cannot be recalled */
 
 /* Allocate the bits for a log file of @bytes.  Returns 0 or -ENOMEM.  May sleep. */
 int raft_wal_starts_init(struct raft_wal_starts *s, u64 bytes)

@@ -191,7 +191,7 @@ struct span {
 	bool differs[RAFT_WAL_BUF / RAFT_DISK_BLOCK_MIN];
 };
 
-/* Write those of the first @n blocks that differ.  This destroys the first @n blocks of the area. */
+/* Write those of the first @n blocks that differ.  This destroys all @n blocks in the area. */
 static int span_write(struct span *sp, u32 n)
 {
 	u32 block = sp->wal->super.block, i, run;

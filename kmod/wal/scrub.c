@@ -179,7 +179,7 @@ static int scrub_verify(struct raft_wal *wal, u64 first, u32 n)
 		ret = scrub_repair(wal, tries);
 		if (ret)
 			return is_temporary(ret) ? -EAGAIN : -EILSEQ;
-		/* Damage tends to be contiguous, so the step goes on for as long as it finds more. */
+		/* Damage tends to be contiguous, so the step goes on while it finds more. */
 		sc->left = max(sc->left, sc->step_bytes);
 	}
 }

@@ -279,7 +279,8 @@ static void test_each_block(u32 block, const char *name)
 			unreadable(pos, BLOCK);
 		writes = scrub_writes();
 		repairs += !!writes;
-		wrong += writes && (disk.last_pos < pos || disk.last_pos + disk.last_len > pos + BLOCK);
+		wrong += writes && (disk.last_pos < pos ||
+				    disk.last_pos + disk.last_len > pos + BLOCK);
 		/* A small write cannot end the read error of a block that it shares. */
 		if (block < BLOCK || !writes)
 			disk.bad_until = 0;
@@ -362,7 +363,8 @@ static void test_evicted(bool is_unreadable, const char *name)
 	flip(command_of(290));
 	scrub(4);
 	ok(found().damaged && found().snapshot_requests && !failed, name);
-	ok(disk.medium[command_of(290)] == good[command_of(290)], "... and later damage is repaired");
+	ok(disk.medium[command_of(290)] == good[command_of(290)],
+	   "... and later damage is repaired");
 	compact(200);
 	scrub(2);
 	ok(!found().damaged && restarts_whole(), "... until a compaction ends it");
@@ -406,7 +408,8 @@ static void test_proof(void)
 	flip(command_of(100));
 	p = entries[100].payload;
 	p->data[500] ^= 1;
-	ok(!scrub_writes() && found().damaged, "a command that has changed in memory is not written");
+	ok(!scrub_writes() && found().damaged,
+	   "a command that has changed in memory is not written");
 	p->data[500] ^= 1;
 	entries[100].serial++;
 	ok(!scrub_writes() && found().damaged, "nor is an entry whose header has changed");
@@ -555,7 +558,8 @@ static void test_failed_write(void)
 	disk.drops_bytes = BLOCK;
 	scrub(1);
 	append(3, 1000);
-	ok(found().damaged && !found().repaired && !failed, "a failed repair does not fail the log");
+	ok(found().damaged && !found().repaired && !failed,
+	   "a failed repair does not fail the log");
 	scrub(2);
 	ok(!found().damaged && restarts_whole(), "... and the next pass repeats it");
 	end();
@@ -744,7 +748,8 @@ int main(void)
 	test_failed_write();
 	test_lost_write();
 	test_hang();
-	test_power_cuts(damage_blocks, 100, false, "a power cut in a repair loses no readable entry");
+	test_power_cuts(damage_blocks, 100, false,
+			"a power cut in a repair loses no readable entry");
 	test_power_cuts(damage_blocks, 99, true, "a spoiled write costs no entry of another block");
 	test_power_cuts(damage_slot_0, 300, true, "... nor the hard state in slot 1");
 	test_power_cuts(damage_slot_1, 300, true, "... or in slot 0");

@@ -48,7 +48,8 @@ class Node:
         self.disk = os.open(image, os.O_RDWR | os.O_CREAT)
         os.ftruncate(self.disk, SIZE)
         loop = run("losetup", "-b", str(BLOCK), "--find", "--show", image).stdout.strip()
-        run("dmsetup", "create", f"dust{number}", "--table", f"0 {SIZE // 512} dust {loop} 0 {BLOCK}")
+        run("dmsetup", "create", f"dust{number}",
+            "--table", f"0 {SIZE // 512} dust {loop} 0 {BLOCK}")
         self.dust("enable")
         self.dust("quiet")
         self.powered = f"0 {SIZE // 512} linear /dev/mapper/dust{number} 0"
@@ -58,7 +59,8 @@ class Node:
         run("dmsetup", "message", f"dust{self.id}", "0", *words, check=check)
 
     def power(self, on):
-        run("dmsetup", "load", f"power{self.id}", "--table", self.powered if on else f"0 {SIZE // 512} error")
+        table = self.powered if on else f"0 {SIZE // 512} error"
+        run("dmsetup", "load", f"power{self.id}", "--table", table)
         run("dmsetup", "resume", "--nolockfs", f"power{self.id}")
 
     def ctl(self, *words, **options):
@@ -71,7 +73,8 @@ class Node:
     def up(self, mode):
         self.ctl("up", FOLDER / mode / "g.conf", "--node", str(self.id))
         if mode == "machine":
-            self.program = subprocess.Popen([f"{TOOLS}/module-seen", "g"], stderr=subprocess.DEVNULL)
+            self.program = subprocess.Popen([f"{TOOLS}/module-seen", "g"],
+                                            stderr=subprocess.DEVNULL)
 
     def down(self):
         if self.program:
@@ -129,7 +132,8 @@ class Soak:
         self.leader()
 
     def propose(self, node, commands):
-        done = node.ctl("propose", "-g", "g", "--timeout", "20s", "--batch", str(len(commands)), "-",
+        done = node.ctl("propose", "-g", "g", "--timeout", "20s",
+                        "--batch", str(len(commands)), "-",
                         input="".join(f"{command}\n" for command in commands), check=False)
         return [int(index) for index in done.stdout.split()]
 
@@ -149,22 +153,25 @@ class Soak:
                     return node
         reached = max(int(node.get(name)) for node in self.nodes for name in ("last", "snapshot"))
         lost = sum(index > reached for index in self.acknowledged.values())
-        raise Failure(f"the group has no leader, and {lost} acknowledged commands are beyond every log")
+        raise Failure(f"no leader, and {lost} acknowledged commands are beyond every log")
 
     def missing(self, leader):
         if self.mode == "machine":
-            result = "".join(leader.ctl("propose", "-g", "g", "--timeout", "10m", "--result", f"?{page}").stdout
+            ask = "propose", "-g", "g", "--timeout", "10m", "--result"
+            result = "".join(leader.ctl(*ask, f"?{page}").stdout
                              for page in range(self.number // (8 * 2048) + 1))
             seen = int.from_bytes(bytes.fromhex(result), "little")
             return [n for n in self.acknowledged if not seen >> n & 1]
         lines = leader.ctl("tail", "-g", "g", "--no-follow").stdout.splitlines()
         have = {int(line.split()[0]) for line in lines}
-        first = max(int(leader.get("first")), int(leader.get("snapshot")) + 1) if self.mode == "retain" else 0
+        first = 0
+        if self.mode == "retain":
+            first = max(int(leader.get("first")), int(leader.get("snapshot")) + 1)
         return [n for n, index in self.acknowledged.items() if index >= first and n not in have]
 
     def check(self):
         if missing := self.missing(self.leader()):
-            raise Failure(f"{len(missing)} acknowledged commands are unreadable, from number {missing[0]} on")
+            raise Failure(f"{len(missing)} acknowledged commands are unreadable: {missing[:9]}")
         self.counts["checks"] += 1
 
     def restart(self, nodes, cut):

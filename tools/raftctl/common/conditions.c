@@ -219,7 +219,8 @@ const struct ctl_condition ctl_conditions[] = {
 		.severity = CTL_OUTAGE,
 		.is_cause = true,
 		.word = "BAD DISK",
-		.why = "its disk fails or hangs when read, or has become read-only: repair it before you stop another node",
+		.why =
+			"its disk fails or hangs when read, or has become read-only: repair it before you stop another node",
 	}, {
 		.name = "disk_stays_slow",
 		.help = "1 if writes have been slow for ten seconds or more.",
@@ -251,7 +252,8 @@ const struct ctl_condition ctl_conditions[] = {
 		.snapshot_flags = RAFT_SNAPSHOT_REFUSED,
 		.word = "REFUSED",
 		.why = "the leader's snapshot is empty: let a node with a state machine lead",
-		.status = "  REFUSED  the leader's empty snapshot: the leader needs a state machine\n",
+		.status =
+			"  REFUSED  the leader's empty snapshot: the leader needs a state machine\n",
 	}, {
 		.name = "log_incomplete",
 		.help = "1 while entries are missing here that no leader has sent yet.",
@@ -273,7 +275,8 @@ const struct ctl_condition ctl_conditions[] = {
 		.state = RAFT_STATUS_LOG_DAMAGED,
 		.outlasts_failure = true,
 		.word = "LOG DAMAGED",
-		.why = "its log no longer holds what it wrote: run raftctl backup now, and stop no node until a backup has succeeded",
+		.why =
+			"its log no longer holds what it wrote: run raftctl backup now, and stop no node until a backup has succeeded",
 		.status = "  WARNING  the log is damaged: it no longer holds what this node wrote\n"
 			  "           run raftctl backup now, and stop no node until a backup has succeeded\n"
 			  "           if it fails, try it on each other node; if none succeeds, keep all nodes\n"
@@ -285,7 +288,8 @@ const struct ctl_condition ctl_conditions[] = {
 		.unless = RAFT_STATUS_LOG_DAMAGED,
 		.outlasts_failure = true,
 		.word = "LOG DELETED",
-		.why = "a snapshot file or its log file was deleted, so a stop destroys it: run raftctl backup now",
+		.why =
+			"a snapshot file or its log file was deleted, so a stop destroys it: run raftctl backup now",
 		.status = "  WARNING  the log file was deleted, or moved to another file system\n"
 			  "           (or the same has happened to a snapshot file)\n"
 			  "           a stop destroys it, and any copy is old: run raftctl backup now\n",
@@ -298,7 +302,8 @@ const struct ctl_condition ctl_conditions[] = {
 		.outlasts_failure = true,
 		.is_cause = true,
 		.word = "LOG MOVED",
-		.why = "its log was moved, unmounted or mounted over, so a restart may open an old copy: undo that, or stop the node and then move the original files to the configured path",
+		.why =
+			"its log was moved, unmounted or mounted over, so a restart may open an old copy: undo that, or stop the node and then move the original files to the configured path",
 	}, {
 		.name = "quorum_full",
 		.help = "1 if commands cannot commit because other members' logs are full.",
@@ -312,9 +317,11 @@ const struct ctl_condition ctl_conditions[] = {
 		.severity = CTL_NOTE,
 		.outlasts_failure = true,
 		.word = "REPAIRED",
-		.why = "it has repaired its log from memory: check its disk, and that no job changes the log",
-		.status = "  WARNING  this node has repaired its log from memory: see the kernel log\n"
-			  "           check the disk, and that no job changes the log; a restart ends this warning\n",
+		.why =
+			"it has repaired its log from memory: check its disk, and that no job changes the log",
+		.status =
+			"  WARNING  this node has repaired its log from memory: see the kernel log\n"
+			"           check the disk, and that no job changes the log; a restart ends this warning\n",
 	},
 	{ }
 };
