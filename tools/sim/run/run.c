@@ -513,7 +513,7 @@ static bool do_disk(struct run *r)
 		n->disk.error = -EIO;
 		break;
 	case SCN_DISK_BAD:
-		n->disk.bad = true;
+		n->disk.bad = RAFT_SPACE_BAD_DISK | (d->value ? RAFT_SPACE_LOG_DAMAGED : 0);
 		break;
 	case SCN_DISK_FULL:
 		n->disk.error = -ENOSPC;

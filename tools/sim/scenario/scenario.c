@@ -338,6 +338,7 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 		d->disk = SCN_DISK_ERROR;
 	} else if (!strcmp(word, "bad")) {
 		d->disk = SCN_DISK_BAD;
+		d->value = parse_is(p, "log");
 	} else if (!strcmp(word, "full")) {
 		d->disk = SCN_DISK_FULL;
 	} else if (!strcmp(word, "stall")) {

@@ -90,7 +90,7 @@ enum scn_disk {
 	SCN_DISK_OK = 0,
 	SCN_DISK_STALL,
 	SCN_DISK_ERROR,
-	SCN_DISK_BAD,		/* the idle disk fails its test */
+	SCN_DISK_BAD,		/* the idle disk fails its test; value: only the log is damaged */
 	SCN_DISK_FULL,
 	SCN_DISK_CORRUPT,
 	SCN_DISK_ROOM,		/* value: log capacity, size: reserve; in small entries */

@@ -146,7 +146,7 @@ struct sim_disk {
 	u64 extra_delay;		/* added to each write, ns */
 	u64 stall_until;		/* end of the stall, or 0 if not stalled */
 	int error;			/* errno of the next write, 0 if none */
-	bool bad;			/* reported as RAFT_SPACE_BAD_DISK */
+	u8 bad;				/* RAFT_SPACE_BAD_DISK, RAFT_SPACE_LOG_DAMAGED */
 	bool corrupt;
 	u64 corrupt_index;		/* first corrupt entry */
 	bool forgot;			/* the hard state is corrupt */

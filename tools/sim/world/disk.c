@@ -617,7 +617,7 @@ void sim_disk_ok(struct sim *s, struct sim_node *n)
 {
 	n->disk.error = 0;
 	n->disk.write_error = 0;
-	n->disk.bad = false;
+	n->disk.bad = 0;
 	n->disk.corrupt = false;
 	n->disk.forgot = false;
 	n->disk.snap_gone = false;
