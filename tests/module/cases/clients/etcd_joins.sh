@@ -50,16 +50,14 @@ t_etcd_join_keeps_format() {
 	joins 4 1
 	sleep 2
 	call 1 kv/put '{"key":"key1"}' | grep 'space exceeded' || fail "the join has disarmed the alarm"
-	# After a restart, node 2's daemon no longer knows that the new member started from a
-	# snapshot. So it refuses to clear the alarm, whereas node 1's daemon still clears it.
+	# A daemon that restarts before the new member has one must refuse nothing.
 	kill_daemon 2
 	daemon 2
 	daemon_says 2 serves
-	alarm 2 DEACTIVATE | grep 'start it on the new member'
-	alarm 1 DEACTIVATE | grep NOSPACE
+	alarm 2 DEACTIVATE | grep NOSPACE
 	large_put 1
-	daemons 4
 	large_put 2
+	daemons 4
 	large_put 4
 	is "$(grep -c 'stores format' "$TMP/said1")" 1 "changes of the format"
 }
