@@ -70,7 +70,7 @@ static int start_get_keys(struct raft_group_params *p)
 
 	if (ioc->n_keys)
 		return raft_args_keys(&p->keys, "start", ioc->keys, ioc->n_keys, ioc->key_size);
-	start_refuse("n_keys: 0. Pass the group's key, or for plaintext one key with RAFT_KEY_NONE");
+	start_refuse("n_keys: 0. Pass the group's key, or a key with RAFT_KEY_NONE for plaintext");
 	return -ENOKEY;
 }
 

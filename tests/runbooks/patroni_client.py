@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
-"""patroni_client.py - Patroni's own etcd client holds a leader key at the local raft-etcd.  It prints
-a line for each attempt to renew the key."""
+"""patroni_client.py - Patroni's own etcd client holds a leader key at the local raft-etcd.
+It prints a line for each attempt to renew the key."""
 
 import logging
 import time

@@ -92,8 +92,8 @@ static void privileged_setup(void)
 		tls_init();
 	listeners_bind();
 	/*
-	 * Report readiness to systemd now that the options are valid and the ports are free. Starting
-	 * the unit must not block until the Raft group runs or has a quorum.
+	 * Report readiness to systemd now that the options are valid and the ports are free.
+	 * Starting the unit must not block until the Raft group runs or has a quorum.
 	 */
 	notify_open();
 	notify_ready("waiting for the group %s, which is not running", etcd.group);
