@@ -14,6 +14,17 @@
 #include "raft_env.h"
 #include "internal.h"
 
+#define KEPT_NS		(RAFT_VOTE_LEASE_KEPT_MS * 1000000ULL)
+
+/*
+ * May this node vote without readmission, although its stored vote lease is lost? Readmission makes
+ * the leader drop that vote lease (data_loss.c).
+ */
+static bool may_have_forgotten(const struct raft *r, const struct raft_hard_state *hs)
+{
+	return !r->cfg.unproven && (hs->reach >= RAFT_REACH_NEW || !hs->term);
+}
+
 /* At startup, assume that a vote lease of maximum length was granted just before the restart. */
 void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 {
@@ -23,7 +34,9 @@ void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 	/* A new log has never answered a leader, so no leader relies on an earlier timeout. */
 	if (hs->reach == RAFT_REACH_NEW)
 		r->disk.hs.promise = 0;
-	ns = max(ns, r->disk.hs.promise);
+	if (r->cfg.withhold && may_have_forgotten(r, hs))
+		r->disk.hs.promise = max(r->disk.hs.promise, KEPT_NS);
+	ns = r->cfg.fresh ? min(r->disk.hs.promise, KEPT_NS) : max(ns, r->disk.hs.promise);
 	if (r->cfg.withhold)
 		r->election.vote_lease_until = r->cfg.withhold + ns;
 }

@@ -8,8 +8,19 @@
  */
 #include <linux/bug.h>
 #include <linux/delay.h>
+#include <linux/moduleparam.h>
 
 #include "owner.h"
+
+static bool fresh_votes_at_once;
+module_param(fresh_votes_at_once, bool, 0444);
+MODULE_PARM_DESC(fresh_votes_at_once, "RAFT_START_FRESH skips the whole vote lease, for scenarios");
+
+/* The directive "start" of a scenario boots a node that has promised nothing. */
+bool raft_fault_votes_at_once(const struct raft_config *cfg)
+{
+	return fresh_votes_at_once && cfg->fresh;
+}
 
 static void sleep_once(u32 *ms)
 {

@@ -203,11 +203,13 @@ int raft_owner_detach(void *priv);
 
 /* fault.c */
 #ifdef RAFT_FAULTS
+bool raft_fault_votes_at_once(const struct raft_config *cfg);
 void raft_fault_late(struct raft_owner *o);
 void raft_fault_late_applied(struct raft_owner *o, const struct raft_update *up);
 bool raft_fault_paused(const struct raft_owner *o);
 void raft_fault_check_core(struct raft_group_priv *p, const struct raft_event *ev);
 #else
+static inline bool raft_fault_votes_at_once(const struct raft_config *cfg) { return false; }
 static inline void raft_fault_late(struct raft_owner *o) { }
 static inline void raft_fault_late_applied(struct raft_owner *o, const struct raft_update *up) { }
 static inline bool raft_fault_paused(const struct raft_owner *o) { return false; }

@@ -77,6 +77,7 @@ static const struct raft_case raft_cases[] = {
 	{ "stale_quiet_heartbeat", case_stale_quiet_heartbeat },
 	{ "vote_lease_ignores_clock_adjustment", case_vote_lease_ignores_clock_adjustment },
 	{ "vote_lease_waits_for_disk", case_vote_lease_waits_for_disk },
+	{ "vote_lease_is_kept", case_vote_lease_is_kept },
 	{ "turns_need_prevote_and_lease", case_turns_need_prevote_and_lease },
 	{ "client_retry_applied_once", case_client_retry_applied_once },
 	{ "membership_encoding", case_membership_encoding },

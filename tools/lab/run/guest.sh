@@ -6,7 +6,7 @@
 runner=$1
 shift
 nodes=$("$runner" --count-nodes "$@") || exit 2
-insmod "${RAFT_KO:?}" || exit 2
+insmod "${RAFT_KO:?}" fresh_votes_at_once=1 || exit 2
 lab_net_up "$nodes" || exit 2
 lab_static_arp || exit 2
 # Give the links time to come up.
