@@ -13,7 +13,7 @@ cd "$LAB/../.."
 . tools/bench/etcd.sh
 
 case ${1:-} in
-address) : "${ROUNDS:=9}" "${SYSTEMS:=lead lead-fast keepalived keepalived-fast}" "${FAILURES:=cut split link check}" ;;
+address) : "${ROUNDS:=9}" "${SYSTEMS:=lead lead-fast keepalived keepalived-fast}" "${FAILURES:=cut freeze split link check}" ;;
 program) : "${ROUNDS:=3}" "${SYSTEMS:=lead keepalived etcdctl}" "${FAILURES:=killed cut still}" ;;
 *) echo "usage: failover.sh address|program" >&2; exit 2 ;;
 esac
