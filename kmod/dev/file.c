@@ -31,7 +31,6 @@
 #include "compat.h"
 #include "group/raft_group.h"
 #include "lib/payload.h"
-#include "file_replica.h"
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
 
@@ -173,7 +172,7 @@ static int may_be_machine(struct file *file)
 }
 
 /* Handle RAFT_ATTACH_STATE_MACHINE for an attached file. */
-int raft_file_attach_replica(struct file *file, u64 id)
+int raft_file_declare_machine(struct file *file, u64 id)
 {
 	struct raft_file *rf = file->private_data;
 

@@ -21,7 +21,6 @@
 
 #include "group/raft_group.h"
 #include "lib/payload.h"
-#include "file_replica.h"
 #include "raft_dev.h"
 
 static_assert(RAFT_SESSIONS_MAX == RAFT_MAX_CLIENTS);
