@@ -237,7 +237,9 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	/* The disk may still hold an older term, or a log that a snapshot has replaced. */
 	if (raft_hard_state_durable(r) && !r->disk.log_replaced)
 		st->commit_hint = min(r->commit, r->durable);
-	if (r->election.vote_lease_until > r->boot_now + r->cfg.election_timeout)
+	/* Report only a wait that a fresh start would shorten. */
+	if (r->election.vote_lease_until >
+	    r->boot_now + max_t(u64, r->cfg.election_timeout, RAFT_VOTE_LEASE_KEPT_MS * 1000000ULL))
 		st->no_vote_until = r->election.vote_lease_until;
 	st->failed = r->failed;
 	st->error = r->error;

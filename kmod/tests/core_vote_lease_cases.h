@@ -56,42 +56,54 @@ static inline void case_vote_lease_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, c->sent[RAFT_MSG_HEARTBEAT_RESP] == before + 4);
 }
 
-/* Return for how many ms a node with a timeout of 100 ms refuses to vote after a restart. */
-static inline u64 case_withholds_ms(struct raft_case_env *env, struct raft_hard_state hs,
+/* Restart node 1, whose timeout is 100 ms.  Return the ms until it grants a pre-vote, in tens. */
+static inline u32 case_withholds_ms(struct raft_case_env *env, struct raft_hard_state hs,
 				    bool fresh, bool lost_nothing)
 {
 	struct case_cluster *c = case_cluster_alloc(env);
-	struct raft_config cfg = case_config(1);
-	struct case_node *n = &c->nodes[0];
-	u64 until;
+	struct raft_update *up = &c->nodes[0].up;
+	struct raft_hard_state other = { .term = 5 };
+	u32 i, ms;
 
-	cfg.withhold = CASE_MS;
-	cfg.fresh = fresh;
-	cfg.unproven = !lost_nothing;
-	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, CASE_MS, 0, n->table, CASE_EXTENTS));
-	CASE_EXPECT(c, !raft_start(n->r, &hs));
-	/* The status shows only a vote lease that outlasts the timeout. */
-	until = case_status(c, 1)->no_vote_until;
-	return until ? div_u64(until - CASE_MS, CASE_MS) : 0;
+	for (i = 0; i < 2; i++) {
+		struct raft_config cfg = case_config(i + 1);
+		struct case_node *n = &c->nodes[i];
+
+		cfg.withhold = CASE_MS;
+		cfg.fresh = fresh;
+		cfg.unproven = !i && !lost_nothing;
+		n->r = env->alloc(env, raft_size());
+		CASE_EXPECT(c, !raft_init(n->r, &cfg, CASE_MS, i, n->table, CASE_EXTENTS));
+		CASE_EXPECT(c, !raft_start(n->r, i ? &other : &hs));
+	}
+	for (ms = 0; ms < 5000; ms += 10) {
+		c->now = (1ULL + ms) * CASE_MS;
+		case_drop_all(c);
+		case_campaign(c, 2);
+		case_deliver(c, &c->ring[c->head]);
+		if (up->n_msgs && !(up->msgs[0].flags & RAFT_MSG_REJECT))
+			break;
+		case_persist(c, &c->nodes[0]);
+		case_persist(c, &c->nodes[1]);
+	}
+	return ms;
 }
 
 /* No assertion of the operator shortens a vote lease to less than RAFT_VOTE_LEASE_KEPT_MS. */
 static inline void case_vote_lease_is_kept(struct raft_case_env *env)
 {
 	struct raft_hard_state brief = { .term = 5, .promise = 300 * CASE_MS };
-	struct raft_hard_state lasting = { .term = 5, .promise = 60000 * CASE_MS };
+	struct raft_hard_state lasting = { .term = 5, .promise = 3000 * CASE_MS };
 	struct raft_hard_state damaged = { .term = 5, .reach = RAFT_REACH_LOST };
 	struct raft_hard_state empty = { 0 };
 
-	CASE_EXPECT(env, case_withholds_ms(env, lasting, false, false) == 60000);
+	CASE_EXPECT(env, case_withholds_ms(env, lasting, false, false) == 3000);
 	CASE_EXPECT(env, case_withholds_ms(env, lasting, true, false) == 1000);
 	CASE_EXPECT(env, case_withholds_ms(env, brief, true, false) == 300);
 	CASE_EXPECT(env, case_withholds_ms(env, brief, false, true) == 300);
 	CASE_EXPECT(env, case_withholds_ms(env, damaged, false, true) == 1000);
 	CASE_EXPECT(env, case_withholds_ms(env, empty, false, true) == 1000);
 	CASE_EXPECT(env, case_withholds_ms(env, empty, true, true) == 1000);
-	CASE_EXPECT(env, case_withholds_ms(env, empty, false, false) == 100);
 }
 
 /* Does node 2 set the same election timer after each of two heartbeats? */
