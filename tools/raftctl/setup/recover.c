@@ -303,8 +303,7 @@ static int group_create(struct recovery *r, bool in_place)
 	opt.name = r->conf.name;
 	opt.node = r->conf.node;
 	opt.inherited = &inherited;
-	if (!opt.force)
-		rivals_note(&opt.rivals, &r->conf, &r->survivor.members);
+	rivals_note(&opt.rivals, &r->conf, &r->survivor.members);
 	/* For an in-place recovery, alone_check() has already listened for other nodes. */
 	opt.force |= in_place;
 	return restore_group(&r->survivor.source, opt);

@@ -85,8 +85,8 @@ static int restore(const char *path, struct create_options opt)
 		return CTL_FAILED;
 	}
 	code = restore_group(&b.source, opt);
-	/* With etcd it is usual to restore on every member, and this machine knows none to ask. */
-	if (!code && !opt.rivals.n)
+	/* With etcd it is usual to restore on every member, and not every member can be asked. */
+	if (!code)
 		ctl_warn("warning: other machines must join; a restore there would start a separate group");
 	return code;
 }
@@ -102,10 +102,8 @@ static int ctl_restore(int argc, char **argv)
 	if (argc - optind != 2)
 		return ctl_usage("restore: expected NAME and FILE");
 	opt.name = argv[optind];
-	if (raft_name_valid(opt.name) && !(opt.force && opt.address))
+	if (raft_name_valid(opt.name))
 		rivals_from_left(opt.name, &opt.rivals, &old);
-	if (opt.force)
-		opt.rivals.n = 0;
 	/* The old node's network may be a private one, and not that of the default route. */
 	if (!opt.address && old.family && raft_addr_is_local(&old))
 		opt.address = ctl_address_text(&old, address);

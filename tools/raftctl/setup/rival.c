@@ -117,7 +117,7 @@ int rivals_check(const struct rivals *rivals, const struct raft_conf *conf)
 		close(p[i].fd);
 	if (found < 0)
 		return CTL_OK;
-	ctl_warn("%s: the old member at %s has made a new group from this group's data too.  Do that on one machine only, and use raftctl join on the others.  For a separate group, add --force",
+	ctl_warn("%s: the old member at %s has made a new group from this group's data too.  Do that on one machine only, and use raftctl join on the others.  For a separate group, restore a backup under another name",
 		 conf->name, ctl_address_text(&rivals->members[found], address));
 	return CTL_FAILED;
 }

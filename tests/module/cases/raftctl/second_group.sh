@@ -21,7 +21,8 @@ t_restore_twice() {
 	via=10.77.0.3 joins 2
 	has_log 2 old
 	mend 1
-	restores 1 --force
+	refused 1 'under another name' restores 1 --force
+	on 1 restore other "$TMP/backup" --force
 }
 t "a restore is refused if another old member has restored, but not if one is gone" t_restore_twice
 
