@@ -17,9 +17,11 @@ BUILD = Path(__file__).resolve().parents[2] / "build"
 SCRATCH = tempfile.TemporaryDirectory(dir="/dev/shm")
 TMP = Path(SCRATCH.name)
 NODE = TMP / "node"
-LOG, CONF = NODE / "lib/g.log", NODE / "etc/g.conf"
+LOG, CONF, KEYS = NODE / "lib/g.log", NODE / "etc/g.conf", TMP / "g.key"
 TEXT = (f"\ufeff[Group]\r\nId=7\r\nNode=1\r\nListen=127.0.0.1:7000\r\nLog={LOG}\r\n"
-        "\tlogsize = %s  # ample\r\n")
+        f"Keys={KEYS}\r\n\tlogsize = %s  # ample\r\n")
+KEYS.touch(0o600)
+KEYS.write_text("none\n")
 CALLS = ("openat,flock,fchown,fchmod,fallocate,pwrite64,fsync,linkat,"
          "?rename,?renameat,?unlink,unlinkat")
 # The offsets of all fields of the hard state that do not describe the place of records.
