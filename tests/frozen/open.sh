@@ -31,8 +31,7 @@ boot() {
 	local group i
 	for i; do
 		for group in $(groups_of_release); do
-			ctl "$i" up --boot "$group" 2>"$TMP/err" || fail "$group on machine $i: $(<"$TMP/err")"
-			is "$(<"$TMP/err")" "" "the warnings of $group on machine $i"
+			is "$(errors ctl "$i" up --boot "$group")" "" "the warnings of $group on machine $i"
 		done
 	done
 }

@@ -27,10 +27,6 @@ struct diag_query {
 	struct inet_diag_req_v2 body;
 };
 
-static const struct failure not_allowed = {
-	"etcdserver: permission denied: see RAFT_ETCD_ALLOW in raft-etcd(8)", 7
-};
-
 static struct arena memory;
 static struct list users;	/* uid_t */
 static bool allows_anyone;
@@ -155,12 +151,6 @@ void access_identify(struct client *c, const struct sockaddr_storage *peer)
 	for (size_t i = 0; i < users.n; i++)
 		if (*(uid_t *)users.at[i] == c->uid)
 			c->is_stranger = false;
-}
-
-/* Returns NULL if @c may use the keys with @token, or else the error for the client. */
-const struct failure *access_check(const struct client *c, struct bytes token)
-{
-	return c->is_stranger ? &not_allowed : service.check_token(token);
 }
 
 /* Names the user of a refused call.  A mere connection is not logged: it may be a health check. */

@@ -2,7 +2,7 @@
 /*
  * lineage.c - the upper half of a restored group's id, which tells where its data came from.
  */
-#include "lineage.h"
+#include "common.h"
 
 #include <sodium.h>
 #include <string.h>

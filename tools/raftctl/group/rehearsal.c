@@ -7,7 +7,6 @@
 #include <dirent.h>
 #include <stdlib.h>
 
-#include "../common/lineage.h"
 #include "format/frag.h"
 
 /*

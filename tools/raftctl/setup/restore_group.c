@@ -10,8 +10,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../common/lineage.h"
-
 #define CLOCK_SKEW_S	60
 
 static int explain(const struct restore_source *source, const struct create_files *files,
