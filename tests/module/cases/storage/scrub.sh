@@ -81,6 +81,9 @@ t_scrub_snapshot_emptied() {
 	until_true ns 1 curl -sf -d '{"key":"a2V5","value":"a2VwdA=="}' http://127.0.0.1:2379/v3/kv/put
 	ctl 1 set g SnapshotAt=1
 	until_true put_until_snapshot
+	# A further snapshot would replace the emptied one before the scrub reads it.
+	ctl 1 set g SnapshotAt=100
+	sleep 2
 	truncate -s 0 "$RAFT_DIR"/g.1.snap.?
 	next_step
 	klog_gets 'the snapshot up to entry .* is damaged'
