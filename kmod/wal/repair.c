@@ -13,7 +13,7 @@
  *
  * Neither the core nor another node takes part, and a failed repair does not fail the log.
  */
-#include <linux/falloc.h>
+#include <linux/fs.h>
 #include <linux/highmem.h>
 #include <linux/ktime.h>
 #include <linux/slab.h>

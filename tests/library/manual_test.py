@@ -32,7 +32,8 @@ def test_the_recipes_quote_the_examples():
         return " ".join(code.split())
 
     page = (HERE / "recipes.rst").read_text()
-    examples = [words((HERE / name).read_text()) for name in re.findall(r"examples/(\w+\.py)", page)]
+    names = re.findall(r"examples/(\w+\.py)", page)
+    examples = [words((HERE / name).read_text()) for name in names]
     unquoted = [code for code in blocks(page) if not any(words(code) in e for e in examples)]
     assert len(blocks(page)) > 5 and len(unquoted) == 1, unquoted
     assert unquoted[0].startswith("def save(")

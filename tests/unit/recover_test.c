@@ -315,9 +315,9 @@ static void conf_make(void)
 
 	snprintf(conf, sizeof(conf), "%s/g.conf", dir);
 	f = fopen(conf, "w");
-	fprintf(f, "[Group]\nId = %d\nNode = 2\nLog = %s\nHeartbeat = 50ms\nKeys = /etc/raft/g.key\n"
+	fprintf(f, "[Group]\nId = %d\nNode = 2\nLog = %s\nHeartbeat = 50ms\nKeys = %s/g.key\n"
 		"[Peer]\nId = 1\nAddress = 10.0.0.1:7000\n"
-		"[Peer]\nId = 2\nAddress = 10.0.0.2:7000\n", OLD_GROUP, from);
+		"[Peer]\nId = 2\nAddress = 10.0.0.2:7000\n", OLD_GROUP, from, dir);
 	fclose(f);
 }
 
