@@ -295,7 +295,8 @@ static int tail_run(struct tail_args *args)
 	    lseek(fd, from, SEEK_SET) < 0)
 		ret = -errno;
 	/* With --last N, a gap before the first command is no different from a later start. */
-	args->has_place = args->from > 1 || (args->has_last && !args->last) || is_at_end(fd);
+	args->has_place = args->from > 1 || (args->has_last && !args->last) ||
+			  (!args->no_follow && is_at_end(fd));
 	if (!ret && !args->no_follow && fcntl(fd, F_SETFL, 0))
 		ret = -errno;
 	if (!ret)

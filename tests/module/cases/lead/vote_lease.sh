@@ -73,6 +73,8 @@ t "two nodes never answer on a lossy network" t_short_wait_loss 4
 
 t_short_wait_lapse() {
 	local i lapses
+	# An ARP request that the cut swallows is repeated only after a second.
+	lab_static_arp
 	holders 3
 	# With longer timeouts, the followers elect nobody while the holder's lease has lapsed.
 	for i in $(others 3 "$at"); do ctl "$i" set g ElectionTimeout=5s; done
