@@ -87,7 +87,6 @@ void raft_image_advance(struct raft *r, u64 index);
 bool raft_image_left(const struct raft_image *img, u32 id);
 
 /* image.c */
-bool raft_image_is_intact(const u8 *buf, u64 len);
 u32 raft_image_encode(const struct raft_image *img, u8 *buf);
 int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 		      const u8 *buf, u64 len);

@@ -97,12 +97,14 @@ bool raft_may_start(const struct file *file, const struct net *net);
 int raft_may_admin(const struct file *file);
 int raft_may_apply(const struct raft_group *g);
 
+/* conditions.c */
+void raft_status_conditions(struct raft_ioc_status *s, struct raft_group *g,
+			    const struct raft_published *pub);
+
 /* ioctl.c and ioctl_*.c: the dispatcher and the handlers */
 long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg);
 long raft_ioctl_start(struct file *file, void __user *arg);
 long raft_ioctl_status(struct file *file, void __user *arg);
-void raft_status_conditions(struct raft_ioc_status *s, struct raft_group *g,
-			    const struct raft_published *pub);
 long raft_ioctl_members(struct file *file, void __user *arg);
 long raft_ioctl_override(struct file *file, void __user *arg);
 long raft_ioctl_transfer(struct file *file, void __user *arg);

@@ -4,6 +4,7 @@
  */
 #include "dev/args.c"
 #include "dev/chardev.c"
+#include "dev/conditions.c"
 #include "dev/debugfs.c"
 #include "dev/file.c"
 #include "dev/group_device.c"

@@ -5,6 +5,7 @@
 #include "wal/backend.c"
 #include "wal/buffer.c"
 #include "wal/claim.c"
+#include "wal/damage.c"
 #include "wal/gaps.c"
 #include "wal/index.c"
 #include "wal/open.c"

@@ -11,6 +11,7 @@
  * reader.c   reads entries back
  * probe.c    tests an idle disk
  * scrub.c    verifies the file while the log is in use
+ * damage.c   records the damage that has been found
  * verify.c   reads for the scrub, and judges the head of the file
  * repair.c   rewrites damaged blocks
  * recall.c   derives records from the entries in memory
@@ -555,7 +556,9 @@ int raft_wal_repair_head(struct raft_wal *wal);
 int raft_wal_repair_entry(struct raft_wal *wal, struct raft_disk_scan *scan, u64 index);
 void raft_wal_repair_work(struct raft_wal *wal);
 
-/* scrub.c */
+/* damage.c */
+void raft_wal_damage_notify(struct raft_wal *wal);
+void raft_wal_set_damaged(struct raft_wal *wal, const struct raft_disk_bad *bad);
 void raft_wal_suspect(struct raft_wal *wal, const struct raft_disk_scan *s);
 
 /* verify.c */

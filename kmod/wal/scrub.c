@@ -22,52 +22,6 @@
 #define SCRUB_RECORDS	(RAFT_SCRUB_READ / RAFT_DISK_BLOCK_MAX)
 #define REPAIR_TRIES	2	/* new damage may strike between a repair and its check */
 
-static void tell_owner(struct raft_wal *wal)
-{
-	if (wal->ops->damage)
-		wal->ops->damage(wal->ctx);
-}
-
-/* Raise the alarm.  Any context that may take the log's lock. */
-static void set_damaged(struct raft_wal *wal, const struct raft_disk_bad *bad)
-{
-	bool known;
-
-	spin_lock(&wal->lock);
-	known = wal->scrub.damaged;
-	WRITE_ONCE(wal->scrub.damaged, true);
-	spin_unlock(&wal->lock);
-	if (known)
-		return;
-	pr_err("%s: node %u: the log no longer holds what the node wrote, at entry %llu, byte %llu: %s\n",
-	       wal->name, wal->super.node_id, bad->index, bad->pos,
-	       raft_disk_reason_name(bad->reason));
-	tell_owner(wal);
-}
-
-/**
- * raft_wal_suspect() - report damage that a reader or the worker has found
- * @wal: log
- * @s: the walk that has failed with -EILSEQ
- *
- * The next step of the scrub begins with that entry, and also judges a read error.
- *
- * Context: any that may take the log's lock.
- */
-void raft_wal_suspect(struct raft_wal *wal, const struct raft_disk_scan *s)
-{
-	bool committed;
-
-	spin_lock(&wal->lock);
-	committed = s->bad.index <= wal->durable.commit;
-	if (committed)
-		WRITE_ONCE(wal->scrub.suspect, s->bad.index);
-	spin_unlock(&wal->lock);
-	if (committed && !raft_disk_next_is_unread(s))
-		set_damaged(wal, &s->bad);
-	tell_owner(wal);
-}
-
 static bool is_temporary(int err)
 {
 	return err == -EAGAIN || err == -ENOMEM || err == -ENXIO;
@@ -95,7 +49,7 @@ static void scrub_repair_ended(struct raft_wal *wal, const struct raft_disk_bad 
 	sc->incomplete = true;
 	/* A read error that has gone away by itself is no damage. */
 	if (sc->rewrote || (err && !is_temporary(err)))
-		set_damaged(wal, bad);
+		raft_wal_set_damaged(wal, bad);
 	if (sc->rewrote)
 		WRITE_ONCE(sc->repaired, true);
 	if (!err || is_temporary(err) || err == sc->logged_failure)
@@ -121,13 +75,13 @@ static bool scrub_head(struct raft_wal *wal)
 		err = raft_wal_verify_head(wal, &rd->walk, &rd->area, &head);
 	/* raft_wal_probe() reports a disk that stays away, but reads only an idle, direct log. */
 	if (err == -EIO && was_away && (writes != sc->writes || wal->backend != &raft_wal_direct))
-		set_damaged(wal, &(struct raft_disk_bad) { RAFT_DISK_UNREAD });
+		raft_wal_set_damaged(wal, &(struct raft_disk_bad) { RAFT_DISK_UNREAD });
 	sc->away = err == -EIO;
 	sc->writes = writes;
 	if (err != -EILSEQ)
 		return !err;
 	if (head.bad.reason != RAFT_DISK_UNREAD)
-		set_damaged(wal, &head.bad);
+		raft_wal_set_damaged(wal, &head.bad);
 	err = raft_wal_repair_head(wal);
 	scrub_repair_ended(wal, &head.bad, err);
 	/* The entries may still be worth verifying, but not in a file that has other content. */
@@ -150,7 +104,7 @@ static int scrub_repair(struct raft_wal *wal, int tries)
 	if (raft_disk_next_is_unread(s))
 		bad.reason = RAFT_DISK_UNREAD;
 	else
-		set_damaged(wal, &bad);
+		raft_wal_set_damaged(wal, &bad);
 	/* A disk that loses the repair as well must not cause a loop. */
 	if (tries < REPAIR_TRIES) {
 		sc->error = 0;
@@ -218,7 +172,7 @@ static void scrub_pass_end(struct raft_wal *wal)
 	if (!ends)
 		return;
 	pr_info("%s: node %u: the log is intact again\n", wal->name, wal->super.node_id);
-	tell_owner(wal);
+	raft_wal_damage_notify(wal);
 }
 
 /* Returns false if the step cannot go on to the entries. */
@@ -260,7 +214,7 @@ static void scrub_step_end(struct raft_wal *wal)
 			wal->name, wal->super.node_id);
 	if (sc->needs_snapshot) {
 		WRITE_ONCE(sc->snapshot_requests, sc->snapshot_requests + 1);
-		tell_owner(wal);
+		raft_wal_damage_notify(wal);
 	}
 	sc->rewrote = false;
 	sc->needs_snapshot = false;
