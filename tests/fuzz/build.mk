@@ -9,6 +9,6 @@ $(call fuzzer,conf,$(CONF_SRC))
 $(call fuzzer,disk,$(DISK_SRC))
 $(call fuzzer,slot,$(PLAIN_CORE_SRC))
 $(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)))
-$(call fuzzer,etcd,$(ETCD_STORE),-lsodium)
+$(call fuzzer,etcd,$(ETCD_STORE),$(ETCD_STORE_LIBS))
 # The daemon without its event loop.
 $(call fuzzer,grpc,$(ETCD_STORE) $(ETCD_SERVICES) tests/etcd/test_module.c $(RAFTKO_SRC),$(ETCD_LIBS))
