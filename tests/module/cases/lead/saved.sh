@@ -45,8 +45,8 @@ t_lead_saved() {
 	reports 1 nowhere
 	on_machine 1 'raftctl status g' >"$TMP/page"
 	! grep 'full one day' "$TMP/page" || fail "the status warns of a log that the kernel compacts"
-	refused 1 'no raftctl lead' ctl 1 lead g --sta
-	ctl 1 lead g --c
+	refused 1 'no raftctl lead' ctl 1 lead g --status
+	ctl 1 lead g --cleanup
 }
 t "saved options come back as they were given" t_lead_saved 1
 
