@@ -49,14 +49,11 @@ static void node_print(FILE *out, const struct setup_conf *c)
 
 static void settings_print(FILE *out, const struct setup_conf *c)
 {
-	struct raft_conf wanted = { .settings = c->settings }, defaults = { }, timed = { };
+	struct raft_conf wanted = { .settings = c->settings }, defaults = { };
 
 	raft_conf_defaults(&wanted);
 	raft_conf_defaults(&defaults);
-	/* The default heartbeat depends on the wanted election timeout. */
-	timed.settings.election_timeout_ms = wanted.settings.election_timeout_ms;
-	raft_conf_defaults(&timed);
-	defaults.settings.heartbeat_ms = timed.settings.heartbeat_ms;
+	defaults.settings.heartbeat_ms = raft_conf_default_heartbeat(&wanted);
 	raft_conf_write(out, &wanted, raft_conf_differ(&wanted, &defaults));
 }
 

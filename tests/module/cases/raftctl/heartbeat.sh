@@ -58,3 +58,16 @@ t_heartbeat_resize() {
 	beats_every 1 40
 }
 t "after a resize, the heartbeat still follows the timeout, or stays as chosen" t_heartbeat_resize 1
+
+t_heartbeat_showconf() {
+	local shown=$TMP/shown.conf
+	create
+	on 1 showconf g >"$shown"
+	grep -q '^# Heartbeat = ' "$shown"
+	sed 's/^ElectionTimeout.*/ElectionTimeout = 5s/' "$shown" >"$TMP/node1/etc/g.conf"
+	on 1 sync g
+	beats_every 1 500
+	ctl 1 set g Heartbeat=40ms
+	on 1 showconf g | grep -x 'Heartbeat = 40ms'
+}
+t "showconf fixes the heartbeat only if it was chosen" t_heartbeat_showconf 1
