@@ -64,7 +64,7 @@ def wrong_files(program: str, file: Path) -> None:
         expect((done.returncode, why in done.stderr), (status, True), f"a file is refused: {why}")
 
     for text, why in ((b"", "one line"), (f"{USER}\n{USER}".encode(), "NAME:PASSWORD"), (b"root:short", "less than 16"),
-                      (USER.encode("utf-16"), "UTF-16"), (USER.encode() * 100, "more than 1024")):
+                      (USER.encode("utf-16"), "UTF-16"), (USER.encode() * 100, "larger than 1 KiB")):
         file.write_bytes(text)
         refused(why, 2 if text else 1)
     file.write_bytes(USER.encode())

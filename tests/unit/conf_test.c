@@ -557,26 +557,39 @@ static void listen_test(void)
 	free(complaints);
 }
 
+/* Load a file that holds @text, and keep only the complaints that follow its name. */
+static int load(struct raft_conf *conf, const char *text, size_t len, char complaints[256])
+{
+	char path[] = "/tmp/conf_test.XXXXXX", all[256] = "";
+	FILE *err = fmemopen(all, sizeof(all), "w");
+	int fd = mkstemp(path), ret;
+
+	ret = raft_pwrite(fd, 0, text, len) ?: raft_conf_load(conf, path, 0, err);
+	fclose(err);
+	strcpy(complaints, strncmp(all, path, strlen(path)) ? all : all + strlen(path));
+	close(fd);
+	unlink(path);
+	return ret;
+}
+
+#define NUL_IN(line)	": line " #line " has a NUL byte, as in UTF-16: save the file as UTF-8\n"
+
 /* Encodings that Windows editors produce. */
 static void encoding_test(void)
 {
-	static const char marked[] = "\xef\xbb\xbf" G "Node = 1\r\n" P1;
+	static const char marked[] = "\ufeff" G "Node = 1\r\n" P1;
 	static const char * const utf16[] = {
 		"\xff\xfe[\0G\0r\0", "\xfe\xff\0[\0G\0r", "[\0G\0r\0o\0", "\0[\0G\0r\0o",
 	};
 	struct raft_conf conf;
-	char *complaints;
+	char complaints[256];
 	size_t i;
 
-	ok(!parse(&conf, marked, sizeof(marked) - 1, 0, &complaints) &&
-	   conf.node == 1, "UTF-8 with a byte-order mark");
-	free(complaints);
-	for (i = 0; i < 4; i++) {
-		ok(parse(&conf, utf16[i], 8, 0, &complaints) == 1 &&
-		   !strcmp(complaints, "t:1: UTF-16, expected UTF-8: save the file as that\n"),
-		   "UTF-16 is named");
-		free(complaints);
-	}
+	ok(!load(&conf, marked, sizeof(marked) - 1, complaints) && conf.node == 1 &&
+	   !strcmp(conf.bom, "\ufeff"), "UTF-8 with a byte-order mark");
+	for (i = 0; i < 4; i++)
+		ok(load(&conf, utf16[i], 8, complaints) == -EINVAL &&
+		   !strcmp(complaints, NUL_IN(1)), "UTF-16 is named");
 }
 
 /* The parser gives up on a long file that is not a configuration at all. */
@@ -600,12 +613,10 @@ static void nul_test(void)
 {
 	static const char text[] = G "Node = 1\0 2\nmore\0\nof this\n" P1;
 	struct raft_conf conf;
-	char *complaints;
+	char complaints[256];
 
-	ok(parse(&conf, text, sizeof(text) - 1, 0, &complaints) == 1 &&
-	   !strcmp(complaints, "t:2: a NUL byte, expected text\n"),
-	   "a binary file: one complaint");
-	free(complaints);
+	ok(load(&conf, text, sizeof(text) - 1, complaints) == -EINVAL &&
+	   !strcmp(complaints, NUL_IN(2)), "a binary file: one complaint");
 }
 
 static void file_test(void)
@@ -669,14 +680,14 @@ static void edit_test(void)
 {
 	static const char *const cases[][3] = {
 		{ "edit: only the value changes",
-		  "\ufeff[ group ] # a\r\n#Id = 3\r\n\tid=  4\t# b\r\n" P1,
-		  "\ufeff[ group ] # a\r\n#Id = 3\r\n\tid=  77\t# b\r\n" P1 },
+		  "[ group ] # a\r\n#Id = 3\r\n\tid=  4\t# b\r\n" P1,
+		  "[ group ] # a\r\n#Id = 3\r\n\tid=  77\t# b\r\n" P1 },
 		{ "edit: a new key follows the section's last one",
 		  P1 G "  Log = /a#b # c\n\n# d\n" P2,
 		  P1 G "  Log = /a#b # c\n  Id = 77\n\n# d\n" P2 },
 		{ "edit: CRLF, and no end of the last line",
 		  "[Group]\r\nLog = /a", "[Group]\r\nLog = /a\r\nId = 77\r\n" },
-		{ "edit: an empty section", "\ufeff" G P1, "\ufeff" G "Id = 77\n" P1 },
+		{ "edit: an empty section", G P1, G "Id = 77\n" P1 },
 	};
 	struct raft_conf_peer second = { .line = 5 };
 	char *text;

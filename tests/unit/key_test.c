@@ -33,7 +33,7 @@ static const struct {
 	FILE_TEST("one key", K1 "\n", "", 1, ID1),
 	FILE_TEST("no newline at the end", K1, "", 1, ID1),
 	FILE_TEST("none, then a key", "none\n" K1 "\n", "", 2, 0),
-	FILE_TEST("as Windows saves it", "\xef\xbb\xbf# a\r\n\r\n" K1 "\r\nnone\r\n", "", 2, ID1),
+	FILE_TEST("CRLF", "# a\r\n\r\n" K1 "\r\nnone\r\n", "", 2, ID1),
 	FILE_TEST("blanks and comments", "\n\t " K1 " # new\n  # old:\n NONE\t\n\n", "", 2, ID1),
 	FILE_TEST("four keys", K1 "\n" K2 "\n" K3 "\nnone\n", "", 4, ID1),
 	FILE_TEST("five keys", K1 "\n" K2 "\n" K3 "\nnone\n" K4 "\n",
@@ -55,8 +55,6 @@ static const struct {
 	FILE_TEST("quotes", "'" K1 "'\n", "t:1: a key in quotes: delete them\n"),
 	FILE_TEST("a no-break space", K1 "\u00a0\n",
 		  "t:1: a no-break space, as copied from a web page: delete it\n"),
-	FILE_TEST("UTF-16", "\xff\xfen\0o\0n\0e\0",
-		  "t:1: a NUL byte, expected text: save the file as UTF-8\n"),
 };
 
 static void id_test(void)
@@ -132,6 +130,7 @@ static int load(const char *path, mode_t mode, const char *want)
 
 static void load_test(void)
 {
+	static const char windows[] = "\ufeff" K1 "\r\n";
 	char path[] = "/tmp/key_test.XXXXXX";
 	static char big[16385];
 	int fd = mkstemp(path);
@@ -141,13 +140,17 @@ static void load_test(void)
 	ok(!load(path, 0400, ""), "load: mode 400");
 	ok(load(path, 0640, "mode 0640 is readable by others") == -EPERM, "load: mode 640");
 	ok(load(path, 0604, "others: chmod 600") == -EPERM, "load: mode 604");
+	ok(!raft_pwrite(fd, 0, windows, strlen(windows)) && !load(path, 0600, ""),
+	   "load: as Windows saves it");
+	ok(!raft_pwrite(fd, 0, "\xff\xfen\0o\0n\0e", 10) &&
+	   load(path, 0600, "line 1 has a NUL byte, as in UTF-16") == -EINVAL, "load: UTF-16");
 	memset(big, '\n', sizeof(big));
 	ok(write(fd, big, sizeof(big)) == sizeof(big) &&
 	   load(path, 0600, "larger than 16 KiB") == -EINVAL, "load: too large");
 	close(fd);
 	unlink(path);
 	ok(load(path, 0600, "No such file") == -ENOENT, "load: not there");
-	ok(load("/", 0755, "mode 0755 is readable by others") == -EPERM, "load: a directory");
+	ok(load("/", 0755, "Is a directory") == -EISDIR, "load: a directory");
 }
 
 int main(void)

@@ -38,7 +38,7 @@ $(B)/version:
 
 $(call flavour,plain,$(CC) $(HOSTFLAGS) -O2)
 
-TEXT_SRC := tools/lib/text.c tools/lib/json.c
+TEXT_SRC := tools/lib/text.c tools/lib/text_file.c tools/lib/json.c
 CONF_SRC := $(addprefix tools/lib/,conf.c conf_edit.c conf_file.c conf_set.c) $(TEXT_SRC)
 IOC_SRC := tools/lib/ioc.c tools/lib/ioc_text.c $(TEXT_SRC)
 # Needs -lsodium.

@@ -9,7 +9,6 @@
 #include <strings.h>
 
 #define BLANKS	" \t\v\f\r"
-#define BOM	"\xef\xbb\xbf"
 
 /* The parts of a line, as pointers into the text. */
 struct line {
@@ -82,7 +81,7 @@ static char *add_line(const char *text, const struct line *after, const char *ke
 char *raft_conf_edit(const char *text, const struct raft_conf_peer *peer, const char *key,
 		     const char *value)
 {
-	struct line l = { .next = text + (strncmp(text, BOM, 3) ? 0 : 3) }, last;
+	struct line l = { .next = text }, last;
 	const char *old;
 
 	do {

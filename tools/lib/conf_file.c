@@ -7,12 +7,12 @@
 #include "conf.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <ifaddrs.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "text_file.h"
 
 /**
  * raft_conf_name() - the name of the group that a file describes
@@ -35,28 +35,6 @@ int raft_conf_name(const char *file, char name[RAFT_NAME_LEN])
 	memcpy(name, base, len);
 	name[len] = '\0';
 	return raft_name_valid(name) ? 0 : -EINVAL;
-}
-
-static ssize_t file_read(const char *file, char *buf, size_t size)
-{
-	size_t len = 0;
-	ssize_t n;
-	int fd;
-
-	fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	if (fd < 0)
-		return -errno;
-	do {
-		n = read(fd, buf + len, size - len);
-		if (n < 0 && errno != EINTR) {
-			n = -errno;
-			close(fd);
-			return n;
-		}
-		len += n > 0 ? n : 0;
-	} while (n && len < size);
-	close(fd);
-	return len;
 }
 
 /**
@@ -99,32 +77,23 @@ int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node,
 int raft_conf_load_as(struct raft_conf *conf, const char *name, const char *file, uint32_t node,
 		      char **copy, FILE *err)
 {
+	char *text = malloc(RAFT_CONF_BYTES_MAX + 1);
+	struct raft_text_file source;
 	ssize_t len;
-	char *text;
-	int ret;
 
-	*copy = NULL;
-	text = malloc(RAFT_CONF_BYTES_MAX + 1);
+	*copy = text;
 	if (!text) {
 		fprintf(err, "%s: out of memory\n", file);
 		return -ENOMEM;
 	}
-	len = file_read(file, text, RAFT_CONF_BYTES_MAX + 1);
+	len = raft_text_read(file, text, RAFT_CONF_BYTES_MAX + 1, &source);
 	if (len < 0) {
-		fprintf(err, "%s: %s\n", file, strerror(-len));
-		ret = len;
-	} else if (len > (ssize_t)RAFT_CONF_BYTES_MAX) {
-		fprintf(err, "%s: larger than 1 MiB, expected a raft.conf(5)\n",
-			file);
-		ret = -EINVAL;
-	} else {
-		text[len] = '\0';
-		raft_conf_init(conf, name);
-		ret = raft_conf_parse(conf, file, text, len, node, err) ?
-		      -EINVAL : 0;
+		fprintf(err, "%s: %s\n", file, source.error);
+		return len;
 	}
-	*copy = text;
-	return ret;
+	raft_conf_init(conf, name);
+	conf->bom = source.bom;
+	return raft_conf_parse(conf, file, text, len, node, err) ? -EINVAL : 0;
 }
 
 /**

@@ -18,6 +18,8 @@
 #include <sys/sysinfo.h>
 #include <sys/sysmacros.h>
 
+#include "attribute.h"
+
 #ifdef __GLIBC__
 
 #define STEP		(4 << 20)
@@ -29,22 +31,6 @@ struct writeback {
 	off64_t checked;	/* the file offset at the last check */
 	off64_t clean;		/* the file is written back up to this offset */
 };
-
-/* Reads the start of a file into @text, which stays empty after an error. */
-static char *read_text(const char *dir, const char *name, char text[TEXT_MAX])
-{
-	int fd;
-
-	snprintf(text, TEXT_MAX, "%s/%s", dir, name);
-	fd = open(text, O_RDONLY | O_CLOEXEC);
-	memset(text, 0, TEXT_MAX);
-	if (fd < 0)
-		return text;
-	if (read(fd, text, TEXT_MAX - 1) < 0)
-		*text = '\0';
-	close(fd);
-	return text;
-}
 
 /* Is @fd on a disk with mq-deadline and no throttling, perhaps below a partition, LVM or RAID? */
 bool rko_writeback_is_needed(int fd)
@@ -60,9 +46,13 @@ bool rko_writeback_is_needed(int fd)
 		major(file.st_dev), minor(file.st_dev));
 	if (glob(text, GLOB_BRACE, NULL, &queues))
 		return false;
-	for (char **queue = queues.gl_pathv; *queue; queue++)
-		needed |= strstr(read_text(*queue, "scheduler", text), "[mq-deadline]") &&
-			  !atoi(read_text(*queue, "wbt_lat_usec", text));
+	for (char **queue = queues.gl_pathv; *queue && !needed; queue++) {
+		rko_attribute_read(text, sizeof(text), "%s/scheduler", *queue);
+		if (!strstr(text, "[mq-deadline]"))
+			continue;
+		rko_attribute_read(text, sizeof(text), "%s/wbt_lat_usec", *queue);
+		needed = !atoi(text);
+	}
 	globfree(&queues);
 	return needed;
 }
@@ -74,7 +64,8 @@ static off64_t dirty_threshold(void)
 	struct sysinfo system = {};
 	char text[TEXT_MAX], *line;
 
-	line = strstr(read_text("/proc", "vmstat", text), name);
+	rko_attribute_read(text, sizeof(text), "/proc/vmstat");
+	line = strstr(text, name);
 	if (line)
 		return atoll(line + strlen(name)) * sysconf(_SC_PAGESIZE);
 	sysinfo(&system);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "api.h"
+#include "attribute.h"
 #include "text.h"
 
 #define BUCKETS		17
@@ -313,16 +314,15 @@ static long open_files(void)
 static void process_write(struct buffer *b)
 {
 	long files = open_files();
-	FILE *statm = fopen("/proc/self/statm", "re");
 	double size, resident;
 	struct timespec cpu;
+	char statm[64];
 
-	if (statm && fscanf(statm, "%lf %lf", &size, &resident) == 2) {
+	rko_attribute_read(statm, sizeof(statm), "/proc/self/statm");
+	if (sscanf(statm, "%lf %lf", &size, &resident) == 2) {
 		gauge(b, "process_virtual_memory_bytes", size * getpagesize(), "Address space.");
 		gauge(b, "process_resident_memory_bytes", resident * getpagesize(), "RSS.");
 	}
-	if (statm)
-		fclose(statm);
 	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &cpu);
 	counter(b, "process_cpu_seconds_total", cpu.tv_sec + cpu.tv_nsec / 1e9, "CPU time.");
 	gauge(b, "process_start_time_seconds", start_time, "When the daemon began to serve.");

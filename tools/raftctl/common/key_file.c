@@ -9,13 +9,14 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "text_file.h"
 
 #define FILE_BYTES_MAX	16384
 #define EXPECTED	"expected 32 bytes in base64, as raftctl genkey prints them, or none"
@@ -122,15 +123,6 @@ unsigned int raft_keyring_parse(struct raft_keyring *ring, const char *file,
 	size_t n;
 
 	memset(ring, 0, sizeof(*ring));
-	if (memchr(text, '\0', len)) {
-		complain(&r, "a NUL byte, expected text: save the file as UTF-8");
-		return r.errors;
-	}
-	/* Skip the UTF-8 byte-order mark that Windows editors add. */
-	if (len >= 3 && !memcmp(text, "\xef\xbb\xbf", 3)) {
-		text += 3;
-		len -= 3;
-	}
 	for (; len; text += n, len -= n, r.line++) {
 		end = memchr(text, '\n', len);
 		n = end ? (size_t)(end - text) + 1 : len;
@@ -154,20 +146,6 @@ static int unsafe(const char *file, const struct stat *st, FILE *err)
 	return -EPERM;
 }
 
-static ssize_t all_read(int fd, char *buf, size_t size)
-{
-	size_t len = 0;
-	ssize_t n;
-
-	do {
-		n = read(fd, buf + len, size - len);
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		len += n > 0 ? n : 0;
-	} while (n && len < size);
-	return len;
-}
-
 /**
  * raft_keyring_load() - read and parse a group's key file
  * @ring: the keys (out); the caller must wipe them
@@ -180,35 +158,17 @@ static ssize_t all_read(int fd, char *buf, size_t size)
 int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err)
 {
 	char text[FILE_BYTES_MAX + 1];
-	struct stat st;
+	struct raft_text_file source;
 	ssize_t len;
-	int fd, ret;
+	int ret;
 
 	memset(ring, 0, sizeof(*ring));
-	fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	if (fd < 0 || fstat(fd, &st)) {
-		ret = -errno;
-		fprintf(err, "%s: %s\n", file, strerror(-ret));
-		if (fd >= 0)
-			close(fd);
-		return ret;
-	}
-	ret = unsafe(file, &st, err);
-	if (ret) {
-		close(fd);
-		return ret;
-	}
-	len = all_read(fd, text, sizeof(text));
-	close(fd);
-	if (len < 0) {
-		ret = len;
-		fprintf(err, "%s: %s\n", file, strerror(-ret));
-	} else if (len > FILE_BYTES_MAX) {
+	len = raft_text_read(file, text, sizeof(text), &source);
+	if (len < 0)
+		fprintf(err, "%s: %s\n", file, source.error);
+	ret = len < 0 ? len : unsafe(file, &source.st, err);
+	if (!ret && raft_keyring_parse(ring, file, text, len, err))
 		ret = -EINVAL;
-		fprintf(err, "%s: larger than 16 KiB, expected one key a line\n", file);
-	} else if (raft_keyring_parse(ring, file, text, len, err)) {
-		ret = -EINVAL;
-	}
 	sodium_memzero(text, sizeof(text));
 	return ret;
 }

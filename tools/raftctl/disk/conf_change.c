@@ -18,7 +18,7 @@ static int edit(const struct raft_conf *conf, uint32_t peer_id, const char *key,
 	const struct raft_conf_peer *peer = NULL;
 	FILE *quiet = fopen("/dev/null", "we");
 	struct raft_conf now;
-	char *old;
+	char *old, *new = NULL;
 	int err;
 
 	if (!quiet)
@@ -30,13 +30,18 @@ static int edit(const struct raft_conf *conf, uint32_t peer_id, const char *key,
 	if (!err && peer_id && !peer)
 		err = -EINVAL;
 	if (!err) {
-		*text = raft_conf_edit(old, peer, key, value);
-		raft_conf_init(&now, conf->name);
-		if (!*text)
+		new = raft_conf_edit(old, peer, key, value);
+		if (!new || asprintf(text, "%s%s", now.bom, new) < 0) {
+			*text = NULL;
 			err = -ENOMEM;
-		else if (raft_conf_parse(&now, conf->file, *text, strlen(*text), conf->node, quiet))
+		}
+	}
+	if (!err) {
+		raft_conf_init(&now, conf->name);
+		if (raft_conf_parse(&now, conf->file, new, strlen(new), conf->node, quiet))
 			err = -EINVAL;
 	}
+	free(new);
 	free(old);
 	fclose(quiet);
 	return err;

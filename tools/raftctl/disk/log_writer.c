@@ -16,6 +16,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "attribute.h"
+
 #define WRITE_BYTES	(2u << 20)
 /* Space for the log's headers, the configuration entry, and the kernel's reserve. */
 #define START_BYTES	(256u << 10)
@@ -32,21 +34,16 @@ static u32 block_size(int fd)
 	/* A partition uses the queue of its disk. */
 	static const char *const queues[] = { "queue", "../queue" };
 	unsigned int size = 0;
-	char path[80];
 	struct stat st;
+	char text[16];
 
 	for (int i = 0; i < 2 && !size && !fstat(fd, &st); i++) {
 		dev_t dev = S_ISBLK(st.st_mode) ? st.st_rdev : st.st_dev;
-		FILE *in;
 
-		snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s/physical_block_size",
-			 major(dev), minor(dev), queues[i]);
-		in = fopen(path, "re");
-		if (!in)
-			continue;
-		if (fscanf(in, "%u", &size) != 1)
-			size = 0;
-		fclose(in);
+		rko_attribute_read(text, sizeof(text),
+				   "/sys/dev/block/%u:%u/%s/physical_block_size", major(dev),
+				   minor(dev), queues[i]);
+		size = atoi(text);
 	}
 	return size == RAFT_DISK_BLOCK_MIN ? size : RAFT_DISK_BLOCK_MAX;
 }

@@ -15,12 +15,13 @@
 #include <unistd.h>
 
 #include "backup_format.h"
+#include "text_file.h"
 
 /*
  * These patterns recognize a file by its first line that is not a comment. So a file with a syntax
  * error further down is still protected.
  */
-#define COMMENTS	"^(\xef\xbb\xbf)?([[:space:]]|#[^\n]*\n)*"
+#define COMMENTS	"^(" RAFT_BOM ")?([[:space:]]|#[^\n]*\n)*"
 #define CONFIGURATION	COMMENTS "\\[[[:blank:]]*(group|peer)[[:blank:]]*]"
 #define KEY		COMMENTS "(none([[:space:]]|#[^\n]*\n)+)?[a-z0-9+/]{43}=([[:space:]#]|$)"
 #define PLACE		"^/[^\n]*\ngroup 0x[0-9a-f]+ node "

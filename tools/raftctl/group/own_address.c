@@ -12,6 +12,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "attribute.h"
+
 #define POLL_US	200000
 
 /* Return the [Peer] section of node @id, or NULL. */
@@ -84,17 +86,14 @@ static void renumber_advise(const struct raft_conf *conf)
  */
 static void nonlocal_warn(const struct raft_conf *conf, const struct raft_addr *own)
 {
-	FILE *sysctl = fopen(own->family == AF_INET ? "/proc/sys/net/ipv4/ip_nonlocal_bind" :
-						      "/proc/sys/net/ipv6/ip_nonlocal_bind", "re");
-	char address[RAFT_ADDR_STRLEN];
+	char address[RAFT_ADDR_STRLEN], on[4];
 	struct raft_ioc_member m = { };
 
-	if (!sysctl)
-		return;
-	if (getc(sysctl) != '0' && !raft_addr_resolve(own, &m) && !raft_addr_is_local(&m))
+	rko_attribute_read(on, sizeof(on), "/proc/sys/net/ipv%d/ip_nonlocal_bind",
+			   own->family == AF_INET ? 4 : 6);
+	if (*on == '1' && !raft_addr_resolve(own, &m) && !raft_addr_is_local(&m))
 		ctl_warn("%s: warning: no interface has %s, which only ip_nonlocal_bind lets node %u use.  If the address is mistyped, or this machine is a copy of that node, stop the node",
 			 conf->name, ctl_address_text(&m, address), conf->node);
-	fclose(sysctl);
 }
 
 /* Return CTL_OK if this machine has the address of node @conf->node.  Otherwise explain. */

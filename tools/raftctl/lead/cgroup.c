@@ -18,6 +18,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "attribute.h"
+
 #define CGROUPS		"/sys/fs/cgroup"
 #define CGROUP_MAX	2048	/* longest path of a process's cgroup */
 #define HOOKS		"hook"	/* the child cgroup in which hooks run */
@@ -96,17 +98,10 @@ void lead_cgroup_remove(const struct lead_node *node)
 
 static bool is_empty(const struct lead_node *node, const char *events)
 {
-	char path[PATH_MAX + 32], text[128] = "";
-	ssize_t n;
-	int fd;
+	char text[128];
 
-	snprintf(path, sizeof(path), "%s/%s", node->cgroup, events);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return errno == ENOENT;
-	n = read(fd, text, sizeof(text) - 1);
-	close(fd);
-	return n > 0 && strstr(text, "populated 0");
+	return rko_attribute_read(text, sizeof(text), "%s/%s", node->cgroup, events) == -ENOENT ||
+	       strstr(text, "populated 0");
 }
 
 /*
@@ -126,22 +121,19 @@ bool lead_cgroup_hook_empty(const struct lead_node *node)
 /* Read the control group's directory from @file, which is a /proc/PID/cgroup. */
 static int read_cgroup(const char *file, char *path, size_t size)
 {
-	char line[CGROUP_MAX];
+	char groups[CTL_CGROUPS_TEXT], *rest = groups, *line;
 	struct statfs fs;
-	FILE *f;
+	ssize_t len;
 
 	if (statfs(CGROUPS, &fs) || fs.f_type != CGROUP2_SUPER_MAGIC)
 		return -ENOENT;
-	f = fopen(file, "re");
-	if (!f)
-		return -errno;
+	len = rko_attribute_read(groups, sizeof(groups), "%s", file);
+	if (len < 0)
+		return len;
 	*path = '\0';
-	while (fgets(line, sizeof(line), f)) {
-		line[strcspn(line, "\n")] = '\0';
+	while ((line = strsep(&rest, "\n")))
 		if (!strncmp(line, "0::/", 4))
 			snprintf(path, size, "%s%s", CGROUPS, line[4] ? line + 3 : "");
-	}
-	fclose(f);
 	return *path ? 0 : -ENOENT;
 }
 

@@ -16,6 +16,8 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "attribute.h"
+
 struct process {
 	pid_t pid;
 	pid_t parent;
@@ -49,16 +51,15 @@ static struct process *find_process(const struct process_table *t, pid_t pid)
 /* Read /proc/PID/status, because /proc/PID/stat blocks if the process hangs in execve(2). */
 static bool read_process(struct process *p)
 {
-	char text[256];
-	FILE *f;
+	char text[512], *parent;
+	ssize_t len = rko_attribute_read(text, sizeof(text), "/proc/%d/status", p->pid);
 
-	snprintf(text, sizeof(text), "/proc/%d/status", p->pid);
-	f = fopen(text, "re");
-	if (!f)
-		return errno != ENOMEM && errno != ENFILE && errno != EMFILE;
-	while (fgets(text, sizeof(text), f) && sscanf(text, "PPid: %d", &p->parent) != 1)
-		p->zombie |= !strncmp(text, "State:\tZ", 8);
-	fclose(f);
+	if (len < 0)
+		return len != -ENOMEM && len != -ENFILE && len != -EMFILE;
+	p->zombie = strstr(text, "\nState:\tZ");
+	parent = strstr(text, "\nPPid:");
+	if (parent)
+		p->parent = atoi(parent + strlen("\nPPid:"));
 	return true;
 }
 

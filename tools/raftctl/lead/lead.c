@@ -17,16 +17,14 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "attribute.h"
 #include "notify.h"
 
 static int boot_read(struct lead *l)
 {
-	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
-	int n = f ? fscanf(f, "%39s", l->boot) : 0;
-
-	if (f)
-		fclose(f);
-	if (n == 1)
+	rko_attribute_read(l->boot, sizeof(l->boot), "/proc/sys/kernel/random/boot_id");
+	l->boot[strcspn(l->boot, "\n")] = '\0';
+	if (*l->boot)
 		return CTL_OK;
 	ctl_warn("/proc/sys/kernel/random/boot_id cannot be read");
 	return CTL_FAILED;

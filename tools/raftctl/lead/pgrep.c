@@ -8,6 +8,8 @@
 
 #include <regex.h>
 
+#include "attribute.h"
+
 #define OPERATORS	";&|()<>`\n"
 #define ARGUMENTS_MAX	4096
 
@@ -86,14 +88,9 @@ static void warn_of_commands(const struct lead *l, const char *arguments)
 /* Warn if a pgrep or pkill pattern in a check or hook matches this process's command line. */
 void lead_pgrep_warn_running(const struct lead *l)
 {
-	FILE *f = fopen("/proc/self/cmdline", "re");
-	char arguments[ARGUMENTS_MAX] = "";
-	size_t i, n;
+	char arguments[ARGUMENTS_MAX];
+	ssize_t i, n = rko_attribute_read(arguments, sizeof(arguments), "/proc/self/cmdline");
 
-	if (!f)
-		return;
-	n = fread(arguments, 1, sizeof(arguments) - 1, f);
-	fclose(f);
 	for (i = 0; i + 1 < n; i++)
 		arguments[i] = arguments[i] ?: ' ';
 	warn_of_commands(l, arguments);

@@ -12,12 +12,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../disk/disk.h"
+#include "text_file.h"
 
-#define BOM	"\xef\xbb\xbf"
+#define FILE_BYTES_MAX	(2 << 20)	/* as much as a command line */
 #define PLAIN	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_"
 
 const char *lead_saved_path(const char *name)
@@ -55,25 +55,18 @@ void lead_saved_note_running(const char *name, const char *text)
 /* Returns 0 with the allocated @text, or a negative errno with NULL. */
 int lead_saved_read(const char *path, char **text)
 {
-	FILE *f = fopen(path, "re");
-	size_t size = 0;
-	struct stat st;
-	int ret = 0;
+	char *all = malloc(FILE_BYTES_MAX + 1);
+	struct raft_text_file file;
+	ssize_t len = all ? raft_text_read(path, all, FILE_BYTES_MAX + 1, &file) : -ENOMEM;
 
-	*text = NULL;
-	if (!f)
-		return -errno;
 	/* Root runs the commands in this file, so refuse it if any other user can modify it. */
-	if (fstat(fileno(f), &st) || st.st_uid || st.st_mode & 022)
-		ret = -EPERM;
-	else if (getdelim(text, &size, '\0', f) <= 0 || (off_t)strlen(*text) != st.st_size)
-		ret = -EILSEQ;
-	fclose(f);
-	if (ret) {
-		free(*text);
-		*text = NULL;
-	}
-	return ret;
+	if (len >= 0 && (file.st.st_uid || file.st.st_mode & 022))
+		len = -EPERM;
+	*text = len > 0 ? strdup(all) : NULL;
+	free(all);
+	if (len <= 0)
+		return len ?: -EINVAL;
+	return *text ? 0 : -ENOMEM;
 }
 
 static int read_failed(const char *path, int error)
@@ -84,10 +77,10 @@ static int read_failed(const char *path, int error)
 		why = "no service is saved here: see raftctl lead --enable";
 	else if (error == -EPERM)
 		why = "others than root can change it: check it, then chown root and chmod 600";
-	else if (error == -EILSEQ)
+	else if (error == -EINVAL)
 		why = "is empty, or not UTF-8 text: raftctl lead --enable writes it anew";
 	ctl_warn("%s: %s", path, why);
-	return error == -EPERM || error == -EILSEQ ? CTL_USAGE : CTL_FAILED;
+	return error == -EPERM || error == -EINVAL ? CTL_USAGE : CTL_FAILED;
 }
 
 /* Drop the blanks that an editor has left, but not one that is escaped for the shell. */
@@ -166,8 +159,6 @@ int lead_saved_load(struct lead *l, struct lead_options *opt)
 	text = strdup(opt->text);
 	if (!text)
 		return ctl_usage("out of memory");
-	if (!strncmp(text, BOM, strlen(BOM)))
-		text += strlen(BOM);
 	for (number = 1; text; number++) {
 		if (line_parse(l, opt, line_take(&text))) {
 			ctl_warn("%s:%u: expected OPTION = VALUE, as in raftctl help lead", path,

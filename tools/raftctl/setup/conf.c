@@ -14,7 +14,6 @@
 #include <strings.h>
 
 #define HEADER	"# Written by raftctl for this machine only. You can add settings: see raft.conf(5).\n"
-#define BOM	"\xef\xbb\xbf"
 #define BLANKS	" \t\v\f\r"
 
 bool setup_conf_is_generated(const char *text)
@@ -80,8 +79,6 @@ static void base_print(FILE *out, const struct setup_conf *c)
 	bool in_peer = false;
 	int len;
 
-	if (!strncmp(line, BOM, strlen(BOM)))
-		line += strlen(BOM);
 	for (; *line; line += len + !!line[len]) {
 		len = strcspn(line, "\n");
 		word = line + strspn(line, BLANKS);

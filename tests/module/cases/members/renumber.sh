@@ -19,7 +19,7 @@ renumber() { local i; for i in "${@:2}"; do on_machine "$i" "set -f; exec raftct
 peer_files() {
 	local i
 	RAFT_LOG=/var/lib/raft/g.log raft_conf g "$1" -s 1M
-	sed -i 's/^Address.*/& # rack 7/; s/$/\r/' "$RAFT_DIR/g.conf"
+	sed -i '1s/^/\xef\xbb\xbf/; s/^Address.*/& # rack 7/; s/$/\r/' "$RAFT_DIR/g.conf"
 	for ((i = 1; i <= $1; i++)); do on_machine $i "cp $RAFT_DIR/g.conf /etc/raft; exec raftctl up g"; done
 	ctl 1 propose before
 	ctl "$1" read g
