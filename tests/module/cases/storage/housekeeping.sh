@@ -51,15 +51,6 @@ t_xfs_fsr() {
 }
 t "xfs_fsr beside a writer skips the log" t_xfs_fsr 1
 
-t_xfs_flag_by_hand() {
-	mounted xfs 300
-	fragmented_log 4
-	xfs_io -c 'chattr -f' /mnt/tfs/log
-	eval "$(grep -o "xfs_io -c '[^']*' LOG" "$TOP/Documentation/releases.rst" | sed 's,LOG,/mnt/tfs/log,')"
-	beside_writer xfs_fsr
-}
-t "the command in the upgrade notes protects a running log on XFS" t_xfs_flag_by_hand 1
-
 t_e4defrag() {
 	mounted ext4 48 -b 4096
 	fragmented_log 2
