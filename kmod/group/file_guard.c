@@ -58,7 +58,9 @@ void raft_file_guard_lock(struct raft_group *g, struct file *log)
 	int i;
 
 	if (S_ISREG(file_inode(log)->i_mode)) {
-		file_guard_take(log, FL_FLOCK, F_WRLCK);
+		/* The last close calls this method instead, which in FUSE would leak our lock. */
+		if (!log->f_op->flock)
+			file_guard_take(log, FL_FLOCK, F_WRLCK);
 		file_guard_record_lock(log, F_WRLCK);
 	}
 	for (i = 0; g->snapshots && i < RAFT_SLOTS; i++)

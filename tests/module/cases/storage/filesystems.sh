@@ -147,3 +147,18 @@ t_read_ahead_restarts() {
 	reads_ahead raft_up g 1
 }
 t "a scan reads ahead again once it has passed a bad sector" t_read_ahead_restarts 1
+
+t_fuse_lock() {
+	modprobe fuse
+	mkdir -p /mnt/tfs
+	exec 7<>/dev/fuse
+	mount -i -t fuse -o fd=7,rootmode=40700,user_id=0,group_id=0 one-file /mnt/tfs
+	python3 -S "$TOP/tests/module/progs/fuse_file.py" <&7 &
+	exec 7<&-
+	RAFT_LOG=/mnt/tfs/log cluster g 1 -s 1M "Snapshots=$TMP/snap"
+	ctl 1 propose -g g -q kept
+	raft_down g 1
+	until_true umount /mnt/tfs
+	! klog_has 'Leaked' || fail "a lock has outlasted its file"
+}
+t "a log on a FUSE file system with its own flock leaves no lock in the kernel" t_fuse_lock 1
