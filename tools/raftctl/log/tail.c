@@ -19,6 +19,7 @@
 
 /* How long a check may delay the output on a node without a quorum. */
 #define BARRIER_MS	1000
+#define MEMBER_POLL_US	50000
 
 struct tail_args {
 	const char *group;
@@ -195,15 +196,21 @@ static bool record_count(const struct raft_record *r, const void *data,
 	return true;
 }
 
-/* Find the index of the next new command.  A node that has just started still lacks old ones. */
+/*
+ * Find the index of the next new command.  A node that has just started still lacks old ones.  With
+ * a new log, it does not even know that it is a member, and refuses a barrier at once.
+ */
 static int next_find(int fd, uint64_t *from)
 {
 	int ret = raft_ioc_read(fd, 0, BARRIER_MS, from);
 
-	if (ret == -ETIMEDOUT)
+	if (ret == -ETIMEDOUT || ret == -ENOTCONN)
 		ctl_warn("waiting for a quorum, which knows where the log ends");
-	while (ret == -ETIMEDOUT)
+	while (ret == -ETIMEDOUT || ret == -ENOTCONN) {
+		if (ret == -ENOTCONN)
+			usleep(MEMBER_POLL_US);
 		ret = raft_ioc_read(fd, 0, BARRIER_MS, from);
+	}
 	++*from;
 	return ret;
 }

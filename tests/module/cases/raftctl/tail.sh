@@ -98,3 +98,20 @@ t_tail_new_only() {
 	is "$(<"$TMP/out")" new "the output"
 }
 t "tail --last 0 on a node that has just started prints only new commands" t_tail_new_only
+
+t_tail_new_log() {
+	cluster g 1
+	lines old 50 | propose g 1 -q
+	sed -i '/^\[Peer\]/,$d' "$RAFT_DIR/g.conf"
+	echo 'Listen = 10.77.0.2:7000' >>"$RAFT_DIR/g.conf"
+	raft_up g 2
+	ctl 2 tail g --last 0 --count 1 >"$TMP/out" &
+	reader=$!
+	sleep 3
+	ctl 1 member add g 2=10.77.0.2:7000
+	sleep 3
+	ctl 1 propose -g g -q new
+	wait $reader || fail "tail has exited with $?"
+	is "$(<"$TMP/out")" new "the output"
+}
+t "tail --last 0 waits while a node with a new log does not know that it is a member" t_tail_new_log 2
