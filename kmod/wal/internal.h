@@ -283,7 +283,8 @@ struct raft_wal_head {
  * @logged_failure: likewise, the error of the last failed repair that was logged, or 0
  * @away: the last step could read no block of the head
  * @writes: number of the log's writes at that step
- * @suspect_all: the file was emptied or replaced, so the next pass is made in a single step
+ * @suspect_all: the file was emptied or replaced, or entries were repaired, so a new pass is made
+ *	in a single step
  * @has_twin: another instance of this node has written to the file, which forbids all repairs
  * @in_pass: a pass is under way, and the next four fields are valid
  * @incomplete: the pass has found damage, or could not verify something

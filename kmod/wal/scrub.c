@@ -128,6 +128,7 @@ static int scrub_verify(struct raft_wal *wal, u64 first, u32 n)
 	for (int tries = 0; ; tries++) {
 		ret = raft_wal_read_quietly(wal, sc->reader, first, n, RAFT_SCRUB_READ, scrub_entry,
 					    NULL);
+		sc->suspect_all |= tries && ret > 0 && sc->rewrote;
 		if (ret != -EILSEQ)
 			return ret;
 		ret = scrub_repair(wal, tries);
@@ -146,7 +147,7 @@ static void scrub_pass_begin(struct raft_wal *wal)
 	sc->at = wal->durable.base;
 	sc->last = min(wal->durable.commit, wal->durable.durable);
 	spin_unlock(&wal->lock);
-	/* A file that was emptied or replaced must not wait hours for its repair. */
+	/* Neither the repair of an emptied file nor the end of the alarm must take hours. */
 	sc->step_bytes = sc->suspect_all ? U64_MAX : raft_scrub_step_bytes(READ_ONCE(wal->used));
 	sc->incomplete = sc->rewrote;
 	sc->suspect_all = false;

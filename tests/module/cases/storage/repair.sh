@@ -92,6 +92,17 @@ t_repair_visible() {
 }
 t "a repair stays visible until the restart, and health passes" t_repair_visible 1
 
+t_repair_alarm_ends() {
+	RAFT_ET=10s cluster g 1 -s 16M
+	lines a 20 | propose g 1 -q
+	churn 1 500
+	spoil_entry 1 a-10
+	until faults_are 1 "log_damaged log_repaired"; do sleep 20; done
+	next_step
+	is "$(faults 1)" log_repaired "the faults one step after the repair"
+}
+t "the alarm ends one step after a repair, although a pass usually takes several" t_repair_alarm_ends 1
+
 t_repair_foreign() {
 	local before
 	on_device linear
