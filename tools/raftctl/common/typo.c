@@ -10,8 +10,6 @@
 
 #define WORD_MAX	32
 
-const char *ctl_command_name;
-
 /* Count the insertions, deletions, substitutions and transpositions that turn @a into @b. */
 static size_t edit_distance(const char *a, size_t n, const char *b, size_t m)
 {
@@ -47,34 +45,4 @@ void ctl_guess_try(struct ctl_guess *guess, const char *candidate)
 		return;
 	guess->best = candidate;
 	guess->distance = distance;
-}
-
-static void option_advise(const char *word, const struct option *options)
-{
-	struct ctl_guess guess = { .typed = word + strspn(word, "-") };
-	const struct option *o;
-
-	/* optopt is 0 only after an unknown long option. */
-	for (o = options; !optopt && o->name; o++)
-		ctl_guess_try(&guess, o->name);
-	if (guess.best)
-		ctl_warn("did you mean --%s?  raftctl help %s lists the options", guess.best,
-			 ctl_command_name);
-	else
-		ctl_warn("raftctl help %s lists the options", ctl_command_name);
-}
-
-/* Like getopt_long(3), but an error names the program and the command, and gives advice. */
-int ctl_getopt(int argc, char **argv, const char *brief, const struct option *options)
-{
-	char *first = argv[0], prefix[sizeof("raftctl: ") + WORD_MAX];
-	int c;
-
-	snprintf(prefix, sizeof(prefix), "raftctl: %s", ctl_command_name);
-	argv[0] = prefix;
-	c = getopt_long(argc, argv, brief, options, NULL);
-	argv[0] = first;
-	if (c == '?' && opterr)
-		option_advise(argv[optind - 1], options);
-	return c;
 }

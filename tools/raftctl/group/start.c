@@ -10,46 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-	OPT_MODULE = 256,
-	OPT_NO_CREATE,
-	OPT_FRESH,
-	OPT_LOST_NOTHING,
-	OPT_KEY,		/* OPT_KEY + i selects keys[i] */
-};
+#define OPT_KEY	CTL_OPT_OWN	/* OPT_KEY + i selects keys[i] */
 
 static const char * const keys[] = {
-	"Node", "Id", "LogSize", "Listen", "ElectionTimeout", "Heartbeat",
-	"ProposeTimeout", "PreVote", "CheckQuorum", "MaxInflight",
-	"MaxInflightBytes", "MaxBatch", "MaxUncommitted", "Priority",
-	"LeaseDrift", "Keys", "Bootstrap",
-};
-
-static const struct option options[] = {
-	{ "log", required_argument, NULL, 'l' },
-	{ "peer", required_argument, NULL, 'p' },
-	{ "module", required_argument, NULL, OPT_MODULE },
-	{ "no-create", no_argument, NULL, OPT_NO_CREATE },
-	{ "fresh", no_argument, NULL, OPT_FRESH },
-	{ "lost-nothing", no_argument, NULL, OPT_LOST_NOTHING },
-	{ "node", required_argument, NULL, OPT_KEY },
-	{ "id", required_argument, NULL, OPT_KEY + 1 },
-	{ "log-size", required_argument, NULL, OPT_KEY + 2 },
-	{ "listen", required_argument, NULL, OPT_KEY + 3 },
-	{ "election-timeout", required_argument, NULL, OPT_KEY + 4 },
-	{ "heartbeat", required_argument, NULL, OPT_KEY + 5 },
-	{ "propose-timeout", required_argument, NULL, OPT_KEY + 6 },
-	{ "prevote", required_argument, NULL, OPT_KEY + 7 },
-	{ "check-quorum", required_argument, NULL, OPT_KEY + 8 },
-	{ "max-inflight", required_argument, NULL, OPT_KEY + 9 },
-	{ "max-inflight-bytes", required_argument, NULL, OPT_KEY + 10 },
-	{ "max-batch", required_argument, NULL, OPT_KEY + 11 },
-	{ "max-uncommitted", required_argument, NULL, OPT_KEY + 12 },
-	{ "priority", required_argument, NULL, OPT_KEY + 13 },
-	{ "lease-drift", required_argument, NULL, OPT_KEY + 14 },
-	{ "keys", required_argument, NULL, OPT_KEY + 15 },
-	{ "bootstrap", required_argument, NULL, OPT_KEY + 16 },
-	{ }
+	"Node", "Id", "LogSize", "Keys", "Bootstrap", "Listen", "ElectionTimeout", "Heartbeat",
+	"ProposeTimeout", "PreVote", "CheckQuorum", "MaxInflight", "MaxInflightBytes", "MaxBatch",
+	"MaxUncommitted", "Priority", "LeaseDrift",
 };
 
 /* Convert ID=ADDRESS:PORT[,learner|,witness] to a [Peer] section. */
@@ -77,7 +43,7 @@ static int options_read(int argc, char **argv, struct ctl_up_options *opt,
 	int c;
 
 	fputs("[Group]\n", group);
-	while ((c = ctl_getopt(argc, argv, "n:l:p:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'n')
 			c = OPT_KEY;
 		if (c == '?')
@@ -91,13 +57,13 @@ static int options_read(int argc, char **argv, struct ctl_up_options *opt,
 			return CTL_USAGE;
 		else if (c == 'l')
 			opt->log = optarg;
-		else if (c == OPT_MODULE)
+		else if (c == CTL_OPT_MODULE)
 			opt->module = optarg;
-		else if (c == OPT_NO_CREATE)
+		else if (c == CTL_OPT_NO_CREATE)
 			opt->no_create = true;
-		else if (c == OPT_FRESH)
+		else if (c == CTL_OPT_FRESH)
 			opt->fresh = true;
-		else if (c == OPT_LOST_NOTHING)
+		else if (c == CTL_OPT_LOST_NOTHING)
 			opt->lost_nothing = true;
 	}
 	if (optind + 1 != argc)
@@ -148,21 +114,29 @@ const struct ctl_command ctl_start_command = {
 	.run = ctl_start,
 	.args = "NAME --node N --keys FILE [OPTION...]",
 	.help = "start a group from options, without a file",
-	.options =
-		"-n, --node N        this node\n"
-		"-p, --peer ID=ADDRESS:PORT[,learner|,witness]\n"
-		"                    a member, this node included; once for each\n"
-		"-l, --log PATH      its log, default /var/lib/raft/NAME.log\n"
-		"--id ID             of the group, default a hash of NAME\n"
-		"--log-size SIZE     of a new log, default 64M\n"
-		"--keys FILE         the group's keys, as from genkey\n"
-		"--bootstrap all|majority\n"
-		"                    the voters that begin a new group, default all\n"
-		"--listen ADDRESS:PORT  for a node that joins later\n"
-		"--election-timeout T, --heartbeat T, --propose-timeout T,\n"
-		"--prevote on|off, --check-quorum on|off, --max-inflight N,\n"
-		"--max-inflight-bytes SIZE, --max-batch N, --max-uncommitted SIZE,\n"
-		"--priority N, --lease-drift PART\n"
-		"                    as the settings in raft.conf(5)\n"
+	.options = (const struct ctl_option[]) {
+		{ 'n', "-n, --node", "N", "this node" },
+		{ 'p', "-p, --peer", "ID=ADDRESS:PORT[,learner|,witness]",
+		  "a member, this node included; once for each" },
+		{ 'l', "-l, --log", "PATH", "its log, default /var/lib/raft/NAME.log" },
+		{ OPT_KEY + 1, "--id", "ID", "of the group, default a hash of NAME" },
+		{ OPT_KEY + 2, "--log-size", "SIZE", "of a new log, default 64M" },
+		{ OPT_KEY + 3, "--keys", "FILE", "the group's keys, as from genkey" },
+		{ OPT_KEY + 4, "--bootstrap", "all|majority",
+		  "the voters that begin a new group, default all" },
+		{ OPT_KEY + 5, "--listen", "ADDRESS:PORT", "for a node that joins later" },
+		{ OPT_KEY + 6, "--election-timeout", "T", CTL_AS_NEXT },
+		{ OPT_KEY + 7, "--heartbeat", "T", CTL_AS_NEXT },
+		{ OPT_KEY + 8, "--propose-timeout", "T", CTL_AS_NEXT },
+		{ OPT_KEY + 9, "--prevote", "on|off", CTL_AS_NEXT },
+		{ OPT_KEY + 10, "--check-quorum", "on|off", CTL_AS_NEXT },
+		{ OPT_KEY + 11, "--max-inflight", "N", CTL_AS_NEXT },
+		{ OPT_KEY + 12, "--max-inflight-bytes", "SIZE", CTL_AS_NEXT },
+		{ OPT_KEY + 13, "--max-batch", "N", CTL_AS_NEXT },
+		{ OPT_KEY + 14, "--max-uncommitted", "SIZE", CTL_AS_NEXT },
+		{ OPT_KEY + 15, "--priority", "N", CTL_AS_NEXT },
+		{ OPT_KEY + 16, "--lease-drift", "PART", "as the settings in raft.conf(5)" },
 		CTL_UP_OPTIONS,
+		{ }
+	},
 };

@@ -27,18 +27,13 @@ static uint32_t patience_ms(const struct raft_ioc_status *st)
 
 static int ctl_transfer(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "timeout", required_argument, NULL, 't' },
-		{ }
-	};
 	struct raft_ioc_transfer result;
 	const char *group = NULL;
 	uint32_t timeout_ms = 0;
 	uint64_t target = 0;
 	int c, fd, code, ret;
 
-	while ((c = ctl_getopt(argc, argv, "g:t:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c != 't' ||
@@ -150,7 +145,9 @@ const struct ctl_command ctl_transfer_command = {
 	.run = ctl_transfer,
 	.args = "[NAME] [ID] [--timeout T]",
 	.help = "make another node the leader, and print who leads",
-	.options =
-		CTL_GROUP_OPTION
-		"-t, --timeout T     default the propose timeout of the group\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 't', "-t, --timeout", "T", "default the propose timeout of the group" },
+		{ }
+	},
 };

@@ -162,28 +162,5 @@ const struct ctl_command ctl_lead_command = {
 	.run = ctl_lead,
 	.args = "[NAME] [OPTION...] [-- COMMAND [ARGUMENT...]]",
 	.help = "run a command or hold an address on the leader, and on no other node",
-	.options =
-		CTL_GROUP_OPTION
-		"--address ADDRESS/LENGTH%INTERFACE\n"
-		"                    an IP address that moves along; once for each\n"
-		"--check COMMAND     a shell command that tests the service each second\n"
-		"--fall N, --rise N  failed checks until unfit (3), passed ones until fit (1)\n"
-		"--track-interface INTERFACE\n"
-		"                    unfit while this link is down, too; once for each\n"
-		"--preempt-delay T   be healthy for this long before taking the service back\n"
-		"--post-up COMMAND   a shell command to run after the addresses are taken\n"
-		"--pre-down COMMAND  and one to run before an orderly hand-over\n"
-		"--hook-timeout T    the time for each, default 10s; --pre-down: 45s at most\n"
-		"--start T           time for the command to pass its check, default 60s\n"
-		"--stop T            the time to stop it where the lead is lost, default\n"
-		"                    5s; the same on all nodes\n"
-		"--signal NAME       what asks the command to end, default TERM\n"
-		"--fence             restart this machine if the command cannot be stopped\n"
-		"--enable            save these options, and have systemd run the service\n"
-		"--show              print the saved options as a command line\n"
-		"--disable           stop the service on this node, and delete its options\n"
-		"--saved             run with the saved options\n"
-		"--cleanup           run nothing, end what a killed raftctl lead has left\n"
-		"--status            run nothing, print where it runs; exit 1 if it does not\n"
-		"-j, --json          with --status: JSON, with each node's fitness\n",
+	.options = lead_option_table,
 };

@@ -153,15 +153,10 @@ static int backup(struct backup_job *job, const char *group, const char *path)
 
 static int ctl_backup(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "timeout", required_argument, NULL, 't' },
-		{ "local", no_argument, NULL, 'L' },
-		{ }
-	};
 	struct backup_job job = { .timeout_ms = TIMEOUT_MS, .progress = show_progress };
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "t:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'L')
 			job.local = true;
 		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &job.timeout_ms))
@@ -177,8 +172,11 @@ const struct ctl_command ctl_backup_command = {
 	.run = ctl_backup,
 	.args = "NAME FILE|- [OPTION...]",
 	.help = "write all acknowledged data of a running group to one file",
-	.options =
-		"-t, --timeout TIME  how long to wait for a quorum, default 10s\n"
-		"--local             without a quorum: copy this node's data, which may\n"
-		"                    lack the latest commands\n",
+	.options = (const struct ctl_option[]) {
+		{ 't', "-t, --timeout", "TIME", "how long to wait for a quorum, default 10s" },
+		{ 'L', "--local", NULL,
+		  "without a quorum: copy this node's data, which may\n"
+		  "lack the latest commands" },
+		{ }
+	},
 };

@@ -502,38 +502,13 @@ static int number_read(const char *option, uint64_t *value)
 	return ctl_u64_parse(option, optarg, 1, UINT64_MAX, value);
 }
 
-#define SHORT_OPTIONS	"+g:t:J:b:kqjh"	/* +: stop at the first non-option */
-
-static const struct option long_options[] = {
-	{ "group", required_argument, NULL, 'g' },
-	{ "timeout", required_argument, NULL, 't' },
-	{ "jobs", required_argument, NULL, 'J' },
-	{ "batch", required_argument, NULL, 'b' },
-	{ "lines", no_argument, NULL, 'L' },
-	{ "keep-newline", no_argument, NULL, 'N' },
-	{ "stdin", no_argument, NULL, 'S' },
-	{ "keep-going", no_argument, NULL, 'k' },
-	{ "quiet", no_argument, NULL, 'q' },
-	{ "json", no_argument, NULL, 'j' },
-	{ "session", required_argument, NULL, 'C' },
-	{ "serial", required_argument, NULL, 'c' },
-	{ "result", no_argument, NULL, 'r' },
-	{ "help", no_argument, NULL, 'h' },
-	{ }
-};
-
-static int option_next(int argc, char **argv)
-{
-	return ctl_getopt(argc, argv, SHORT_OPTIONS, long_options);
-}
-
 /* Parse options up to the first non-option argument. */
 static int options_read(int argc, char **argv, struct propose_args *args)
 {
 	uint64_t jobs, batch;
 	int c;
 
-	while ((c = option_next(argc, argv)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			args->group = optarg;
 		else if (c == 'L')
@@ -585,7 +560,7 @@ static bool only_options(int argc, char **argv, int at)
 	argv += at - 1;
 	optind = 0;
 	opterr = 0;
-	while ((c = option_next(argc, argv)) != -1 && strchr("gtqjCcr", c))
+	while ((c = ctl_getopt(argc, argv)) != -1 && strchr("gtqjCcr", c))
 		;
 	opterr = 1;
 	return c == -1 && optind == argc && strcmp(argv[argc - 1], "--");
@@ -682,22 +657,28 @@ const struct ctl_command ctl_propose_command = {
 	.run = ctl_propose,
 	.args = "[-g NAME] [OPTION...] TEXT...|-",
 	.help = "propose a command, print the index where it was applied",
-	.options =
-		"--                  all that follows is TEXT, whatever it looks like\n"
-		CTL_GROUP_OPTION
-		"-t, --timeout T     how long to wait for the commit\n"
-		"-                   each line of stdin is a command\n"
-		"--lines             the same\n"
-		"--keep-newline      the newline is part of the command\n"
-		"--stdin             all of stdin is one command\n"
-		"-J, --jobs N        propose N lines at a time, in no order\n"
-		"-b, --batch N       propose N lines in one call, in their order; by\n"
-		"                    default, the lines that are ready\n"
-		"-k, --keep-going    do not stop at the first line that fails\n"
-		"-q, --quiet         print no indexes\n"
-		"-j, --json          an object per command and line\n"
-		"--session ID        for one command: it is applied once, however often\n"
-		"--serial N          it is proposed with this session and number\n"
-		"--result            for one command: wait for the state machine's\n"
-		"                    answer, and print that instead of the index\n",
+	.options_first = true,
+	.options = (const struct ctl_option[]) {
+		{ 0, "--", NULL, "all that follows is TEXT, whatever it looks like" },
+		CTL_GROUP_OPTION,
+		{ 't', "-t, --timeout", "T", "how long to wait for the commit" },
+		{ 0, "-", NULL, "each line of stdin is a command" },
+		{ 'L', "--lines", NULL, "the same" },
+		{ 'N', "--keep-newline", NULL, "the newline is part of the command" },
+		{ 'S', "--stdin", NULL, "all of stdin is one command" },
+		{ 'J', "-J, --jobs", "N", "propose N lines at a time, in no order" },
+		{ 'b', "-b, --batch", "N",
+		  "propose N lines in one call, in their order; by\n"
+		  "default, the lines that are ready" },
+		{ 'k', "-k, --keep-going", NULL, "do not stop at the first line that fails" },
+		{ 'q', "-q, --quiet", NULL, "print no indexes" },
+		{ 'j', "-j, --json", NULL, "an object per command and line" },
+		{ 'C', "--session", "ID", "for one command: it is applied once, however often" },
+		{ 'c', "--serial", "N", "it is proposed with this session and number" },
+		{ 'r', "--result", NULL,
+		  "for one command: wait for the state machine's\n"
+		  "answer, and print that instead of the index" },
+		{ 'h', "-h, --help", NULL, NULL },
+		{ }
+	},
 };

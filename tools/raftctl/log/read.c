@@ -36,18 +36,12 @@ static uint32_t membership_wait(int fd, uint32_t timeout_ms)
 
 static int ctl_read(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "timeout", required_argument, NULL, 't' },
-		{ "lease", no_argument, NULL, 'l' },
-		{ }
-	};
 	uint32_t timeout_ms = 0, flags = 0;
 	const char *group = NULL;
 	int c, fd, code, ret;
 	uint64_t index;
 
-	while ((c = ctl_getopt(argc, argv, "g:t:l", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'l')
@@ -79,8 +73,10 @@ const struct ctl_command ctl_read_command = {
 	.run = ctl_read,
 	.args = "[NAME] [--lease] [--timeout T]",
 	.help = "read barrier: wait for all acknowledged commands",
-	.options =
-		CTL_GROUP_OPTION
-		"-l, --lease         the leader may answer by its lease\n"
-		"-t, --timeout T     default the propose timeout of the group\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 'l', "-l, --lease", NULL, "the leader may answer by its lease" },
+		{ 't', "-t, --timeout", "T", "default the propose timeout of the group" },
+		{ }
+	},
 };

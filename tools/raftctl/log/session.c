@@ -12,17 +12,12 @@
 
 static int ctl_session(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "timeout", required_argument, NULL, 't' },
-		{ }
-	};
 	const char *group = NULL;
 	uint32_t timeout_ms = 0;
 	int c, fd, code, ret;
 	uint64_t client;
 
-	while ((c = ctl_getopt(argc, argv, "g:t:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c != 't' ||
@@ -65,18 +60,13 @@ static int result_read(const char *path, char buf[RAFT_RESULT_MAX + 1],
 
 static int ctl_applied(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "result", required_argument, NULL, 'r' },
-		{ }
-	};
 	const char *group = NULL, *path = NULL;
 	char buf[RAFT_RESULT_MAX + 1];
 	int c, fd, code, ret;
 	uint64_t index;
 	size_t len = 0;
 
-	while ((c = ctl_getopt(argc, argv, "g:r:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'r')
@@ -105,9 +95,11 @@ const struct ctl_command ctl_session_command = {
 	.run = ctl_session,
 	.args = "[NAME] [--timeout T]",
 	.help = "open a session for safe retries, and print its id",
-	.options =
-		CTL_GROUP_OPTION
-		"-t, --timeout T     default the propose timeout of the group\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 't', "-t, --timeout", "T", "default the propose timeout of the group" },
+		{ }
+	},
 };
 
 const struct ctl_command ctl_applied_command = {
@@ -115,7 +107,10 @@ const struct ctl_command ctl_applied_command = {
 	.run = ctl_applied,
 	.args = "[NAME] INDEX [--result FILE|-]",
 	.help = "report a state machine's applied index",
-	.options =
-		CTL_GROUP_OPTION
-		"--result FILE       that command's result; -: stdin\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 'r', "--result", "FILE", "that command's result; -: stdin" },
+		{ 'r', "-r", "FILE", NULL },
+		{ }
+	},
 };

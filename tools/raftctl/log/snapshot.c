@@ -228,20 +228,9 @@ enum { OPT_FILE = 256, OPT_EMPTY, OPT_INDEX, OPT_KEEP, OPT_NO_COMPACT, OPT_SAVE,
 
 static int options_read(int argc, char **argv, struct snapshot_args *args)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "file", required_argument, NULL, OPT_FILE },
-		{ "empty", no_argument, NULL, OPT_EMPTY },
-		{ "index", required_argument, NULL, OPT_INDEX },
-		{ "keep", required_argument, NULL, OPT_KEEP },
-		{ "no-compact", no_argument, NULL, OPT_NO_COMPACT },
-		{ "save", required_argument, NULL, OPT_SAVE },
-		{ "force", no_argument, NULL, OPT_FORCE },
-		{ }
-	};
 	int c, bad = 0;
 
-	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			args->group = optarg;
 		else if (c == OPT_FILE)
@@ -299,17 +288,23 @@ const struct ctl_command ctl_snapshot_command = {
 	.run = ctl_snap,
 	.args = "[NAME] --file FILE|- --index N [OPTION...]",
 	.help = "take a snapshot and drop log entries, or copy the current one",
-	.options =
-		CTL_GROUP_OPTION
-		"--file FILE         the state of the state machine; -: stdin\n"
-		"--empty             an empty state: nodes that join later do not get\n"
-		"                    the earlier commands\n"
-		"--index N           last index whose command is in it; with --empty the\n"
-		"                    default is what is applied\n"
-		"--keep N            leave the last N of these entries in the log\n"
-		"--no-compact        leave all of them\n"
-		"--force             even if that discards a state machine's state, or\n"
-		"                    gives this node a state that the others lack\n"
-		"--save FILE         copy the current one to FILE, -: stdout; print its\n"
-		"                    index\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ OPT_FILE, "--file", "FILE", "the state of the state machine; -: stdin" },
+		{ OPT_EMPTY, "--empty", NULL,
+		  "an empty state: nodes that join later do not get\n"
+		  "the earlier commands" },
+		{ OPT_INDEX, "--index", "N",
+		  "last index whose command is in it; with --empty the\n"
+		  "default is what is applied" },
+		{ OPT_KEEP, "--keep", "N", "leave the last N of these entries in the log" },
+		{ OPT_NO_COMPACT, "--no-compact", NULL, "leave all of them" },
+		{ OPT_FORCE, "--force", NULL,
+		  "even if that discards a state machine's state, or\n"
+		  "gives this node a state that the others lack" },
+		{ OPT_SAVE, "--save", "FILE",
+		  "copy the current one to FILE, -: stdout; print its\n"
+		  "index" },
+		{ }
+	},
 };

@@ -318,20 +318,9 @@ enum { OPT_FROM = 256, OPT_COUNT, OPT_NO_FOLLOW, OPT_RAW };
 
 static int options_read(int argc, char **argv, struct tail_args *args)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "from", required_argument, NULL, OPT_FROM },
-		{ "last", required_argument, NULL, 'n' },
-		{ "count", required_argument, NULL, OPT_COUNT },
-		{ "no-follow", no_argument, NULL, OPT_NO_FOLLOW },
-		{ "raw", no_argument, NULL, OPT_RAW },
-		{ "long", no_argument, NULL, 'l' },
-		{ "json", no_argument, NULL, 'j' },
-		{ }
-	};
 	int c, bad = 0;
 
-	while ((c = ctl_getopt(argc, argv, "g:n:flj", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		switch (c) {
 		case 'g':
 			args->group = optarg;
@@ -391,14 +380,16 @@ const struct ctl_command ctl_tail_command = {
 	.run = ctl_tail,
 	.args = "[NAME] [OPTION...]",
 	.help = "print the committed commands, and wait for more",
-	.options =
-		CTL_GROUP_OPTION
-		"--from INDEX        begin at this index, default the oldest\n"
-		"-n, --last N        begin with the last N commands\n"
-		"--count N           stop after N commands\n"
-		"-f                  wait for more commands, the default\n"
-		"--no-follow         stop at the end of the log\n"
-		"-l, --long          with index, term, origin and serial\n"
-		"--raw               bytes as they are, nothing added\n"
-		"-j, --json          an object per command and line\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ OPT_FROM, "--from", "INDEX", "begin at this index, default the oldest" },
+		{ 'n', "-n, --last", "N", "begin with the last N commands" },
+		{ OPT_COUNT, "--count", "N", "stop after N commands" },
+		{ 'f', "-f", NULL, "wait for more commands, the default" },
+		{ OPT_NO_FOLLOW, "--no-follow", NULL, "stop at the end of the log" },
+		{ 'l', "-l, --long", NULL, "with index, term, origin and serial" },
+		{ OPT_RAW, "--raw", NULL, "bytes as they are, nothing added" },
+		{ 'j', "-j, --json", NULL, "an object per command and line" },
+		{ }
+	},
 };

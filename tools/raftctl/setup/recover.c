@@ -353,24 +353,11 @@ enum { OPT_TO = 256, OPT_ID, OPT_LOG_SIZE, OPT_YES };
 
 static int ctl_recover(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "node", required_argument, NULL, 'n' },
-		{ "log", required_argument, NULL, 'l' },
-		{ "to", required_argument, NULL, OPT_TO },
-		{ "id", required_argument, NULL, OPT_ID },
-		{ "log-size", required_argument, NULL, OPT_LOG_SIZE },
-		{ "yes-i-lost-the-majority", no_argument, NULL, OPT_YES },
-		{ "create", no_argument, NULL, 'c' },
-		{ "address", required_argument, NULL, 'a' },
-		{ "module", required_argument, NULL, 'm' },
-		{ "force", no_argument, NULL, 'f' },
-		{ }
-	};
 	struct recovery r = { };
 	char path[PATH_MAX];
 	int c, bad = 0;
 
-	while ((c = ctl_getopt(argc, argv, "n:l:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'n')
 			bad = ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &r.node);
 		else if (c == 'l')
@@ -414,19 +401,22 @@ const struct ctl_command ctl_recover_command = {
 	.run = ctl_recover,
 	.args = "NAME|FILE [OPTION...]",
 	.help = "make a new group from a survivor, after the quorum is lost",
-	.options =
-		"--create            replace this node by the new group, and print its token;\n"
-		"                    otherwise write a new log, and print its configuration\n"
-		"--address ADDRESS[:PORT]\n"
-		"                    with --create; default: the node's old address\n"
-		"--module FILE       with --create: raft.ko, if modprobe does not find it\n"
-		"--force             with --create: even if an old node still calls this one\n"
-		"-n, --node N        this node, instead of Node in the file\n"
-		"-l, --log PATH      its log, instead of Log in the file\n"
-		"--to PATH           the new log; default: the old path, plus .recovered\n"
-		"                    without --create\n"
-		"--id ID             of the new group, default a random one\n"
-		"--log-size SIZE     of the new log, default as the old one\n"
-		"--yes-i-lost-the-majority\n"
-		"                    do not ask on the terminal\n",
+	.options = (const struct ctl_option[]) {
+		{ 'c', "--create", NULL,
+		  "replace this node by the new group, and print its token;\n"
+		  "otherwise write a new log, and print its configuration" },
+		{ 'a', "--address", "ADDRESS[:PORT]",
+		  "with --create; default: the node's old address" },
+		{ 'm', "--module", "FILE", "with --create: raft.ko, if modprobe does not find it" },
+		{ 'f', "--force", NULL, "with --create: even if an old node still calls this one" },
+		{ 'n', "-n, --node", "N", "this node, instead of Node in the file" },
+		{ 'l', "-l, --log", "PATH", "its log, instead of Log in the file" },
+		{ OPT_TO, "--to", "PATH",
+		  "the new log; default: the old path, plus .recovered\n"
+		  "without --create" },
+		{ OPT_ID, "--id", "ID", "of the new group, default a random one" },
+		{ OPT_LOG_SIZE, "--log-size", "SIZE", "of the new log, default as the old one" },
+		{ OPT_YES, "--yes-i-lost-the-majority", NULL, "do not ask on the terminal" },
+		{ }
+	},
 };

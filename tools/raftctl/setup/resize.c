@@ -220,19 +220,13 @@ static int size_parse(struct resize *r, const char *text)
 
 static int ctl_resize(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "force", no_argument, NULL, 'f' },
-		{ "node", required_argument, NULL, 'n' },
-		{ "log", required_argument, NULL, 'l' },
-		{ }
-	};
 	struct resize r = { .file.fd = -1 };
 	const char *log = NULL;
 	char file[PATH_MAX];
 	uint64_t node = 0;
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "n:l:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'f')
 			r.force = true;
 		else if (c == 'l')
@@ -250,8 +244,10 @@ const struct ctl_command ctl_resize_command = {
 	.run = ctl_resize,
 	.args = "NAME|FILE SIZE [OPTION...]",
 	.help = "grow or shrink this node's log; restarts the node",
-	.options =
-		"--force             even if the group has no quorum without this node\n"
-		"-n, --node N        this node, instead of Node in the file\n"
-		"-l, --log PATH      its log, instead of Log in the file\n",
+	.options = (const struct ctl_option[]) {
+		{ 'f', "--force", NULL, "even if the group has no quorum without this node" },
+		{ 'n', "-n, --node", "N", "this node, instead of Node in the file" },
+		{ 'l', "-l, --log", "PATH", "its log, instead of Log in the file" },
+		{ }
+	},
 };

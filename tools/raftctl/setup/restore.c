@@ -97,7 +97,7 @@ static int ctl_restore(int argc, char **argv)
 	struct raft_ioc_member old = { };
 	char address[RAFT_ADDR_STRLEN];
 
-	if (create_options_parse(argc, argv, true, &opt))
+	if (create_options_parse(argc, argv, &opt))
 		return CTL_USAGE;
 	if (argc - optind != 2)
 		return ctl_usage("restore: expected NAME and FILE");
@@ -115,10 +115,13 @@ const struct ctl_command ctl_restore_command = {
 	.run = ctl_restore,
 	.args = "NAME FILE|- [OPTION...]",
 	.help = "create a new group from a backup; the other machines then join",
-	.options =
-		"--address ADDRESS[:PORT]\n"
-		"                    default: that of the old node, or else as for create\n"
-		"--log-size SIZE     default: as on the node that was backed up\n"
-		CREATE_FORCE_OPTION
-		"--module FILE       raft.ko, if modprobe does not find it\n",
+	/* There is no --retain, because the retention limits come from the backup. */
+	.options = (const struct ctl_option[]) {
+		{ 'a', "--address", "ADDRESS[:PORT]",
+		  "default: that of the old node, or else as for create" },
+		{ 's', "--log-size", "SIZE", "default: as on the node that was backed up" },
+		CREATE_FORCE_OPTION,
+		{ 'm', "--module", "FILE", "raft.ko, if modprobe does not find it" },
+		{ }
+	},
 };

@@ -301,13 +301,12 @@ int setup_token_from_conf(const struct raft_conf *conf, struct setup_token *toke
 /* raftctl token NAME|FILE */
 static int ctl_token(int argc, char **argv)
 {
-	static const struct option options[] = { { } };
 	struct setup_token token;
 	struct raft_conf conf;
 	char path[PATH_MAX];
 	int code;
 
-	if (ctl_getopt(argc, argv, "", options) != -1)
+	if (ctl_getopt(argc, argv) != -1)
 		return CTL_USAGE;
 	if (optind + 1 != argc || raft_conf_path(argv[optind], path, sizeof(path)))
 		return ctl_usage("token: expected one NAME or FILE");

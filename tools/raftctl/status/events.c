@@ -23,8 +23,8 @@
 
 struct events_args {
 	bool json;
-	int now;
-	int timestamps;
+	bool now;
+	bool timestamps;
 	bool fork;
 };
 
@@ -299,17 +299,22 @@ static int children_wait(int code)
 static int ctl_events(int argc, char **argv)
 {
 	struct events_args args = { };
-	const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "json", no_argument, NULL, 'j' },
-		{ "now", no_argument, &args.now, true },
-		{ "timestamps", no_argument, &args.timestamps, true },
-		{ }
-	};
-	const char *group;
-	int code;
+	const char *group = NULL;
+	int c, code;
 
-	if (ctl_flags_parse(argc, argv, options, &group, &args.json))
+	while ((c = ctl_getopt(argc, argv)) != -1) {
+		if (c == 'g')
+			group = optarg;
+		else if (c == 'j')
+			args.json = true;
+		else if (c == 'n')
+			args.now = true;
+		else if (c == 'T')
+			args.timestamps = true;
+		else
+			return CTL_USAGE;
+	}
+	if (ctl_group_arg(argc, argv, &group))
 		return CTL_USAGE;
 	if (group)
 		return group_events(group, &args);
@@ -323,9 +328,11 @@ const struct ctl_command ctl_events_command = {
 	.run = ctl_events,
 	.args = "[NAME] [--now] [--json]",
 	.help = "print each change of role, term, leader, members or conditions",
-	.options =
-		CTL_GROUP_OPTION
-		"--now               print only the current state\n"
-		"--timestamps        put the time in front of each line\n"
-		"-j, --json          an object per line\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 'n', "--now", NULL, "print only the current state" },
+		{ 'T', "--timestamps", NULL, "put the time in front of each line" },
+		{ 'j', "-j, --json", NULL, "an object per line" },
+		{ }
+	},
 };

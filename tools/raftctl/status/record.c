@@ -524,19 +524,13 @@ static int record(struct recording *r, const char *file, const struct ctl_snapsh
 
 static int ctl_record(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "file", required_argument, NULL, 'f' },
-		{ "time", required_argument, NULL, 't' },
-		{ }
-	};
 	const char *group = NULL, *file = NULL;
 	static struct recording r;
 	struct ctl_snapshot snap;
 	uint32_t ms = 0;
 	int c, code;
 
-	while ((c = ctl_getopt(argc, argv, "g:f:t:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'f')
@@ -565,8 +559,11 @@ const struct ctl_command ctl_record_command = {
 	.run = ctl_record,
 	.args = "[NAME] --file PAGE [--time T]",
 	.help = "record this machine's nodes as an HTML page",
-	.options =
-		CTL_GROUP_OPTION
-		"--file PAGE         where to, such as run.html\n"
-		"-t, --time T        for so long, default until ^C\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 'f', "--file", "PAGE", "where to, such as run.html" },
+		{ 't', "-t, --time", "T", "for so long, default until ^C" },
+		{ 'f', "-f", "PAGE", NULL },
+		{ }
+	},
 };

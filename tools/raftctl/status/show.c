@@ -31,13 +31,9 @@ static int group_dump(const char *group, void *arg)
 
 static int group_option(int argc, char **argv, const char **group)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ }
-	};
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c != 'g')
 			return CTL_USAGE;
 		*group = optarg;
@@ -72,16 +68,11 @@ static int ctl_show(int argc, char **argv)
 
 static int ctl_dump(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "header", no_argument, NULL, 'H' },
-		{ }
-	};
 	const char *group = NULL;
 	bool header = false;
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'H')
@@ -103,7 +94,7 @@ const struct ctl_command ctl_show_command = {
 	.run = ctl_show,
 	.args = "[NAME] [FIELD]",
 	.help = "print values for scripts",
-	.options = CTL_GROUP_OPTION,
+	.options = (const struct ctl_option[]) { CTL_GROUP_OPTION, { } },
 };
 
 const struct ctl_command ctl_dump_command = {
@@ -111,7 +102,9 @@ const struct ctl_command ctl_dump_command = {
 	.run = ctl_dump,
 	.args = "[NAME] [--header]",
 	.help = "print all values of groups and peers, tab-separated",
-	.options =
-		CTL_GROUP_OPTION
-		"--header            first the names of the columns\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 'H', "--header", NULL, "first the names of the columns" },
+		{ }
+	},
 };

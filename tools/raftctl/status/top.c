@@ -368,15 +368,10 @@ static int group_add(const char *name, void *arg)
 
 static int options_read(int argc, char **argv, const char **group, struct top *t)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "interval", required_argument, NULL, 'i' },
-		{ }
-	};
 	uint32_t ms = 1000;
 	int c;
 
-	while ((c = ctl_getopt(argc, argv, "g:i:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			*group = optarg;
 		else if (c != 'i' || ctl_ms_parse("--interval", optarg, &ms))
@@ -420,7 +415,9 @@ const struct ctl_command ctl_top_command = {
 	.run = ctl_top,
 	.args = "[NAME] [--interval T]",
 	.help = "watch the health of all members",
-	.options =
-		CTL_GROUP_OPTION
-		"-i, --interval T    between two pages, default 1s\n",
+	.options = (const struct ctl_option[]) {
+		CTL_GROUP_OPTION,
+		{ 'i', "-i, --interval", "T", "between two pages, default 1s" },
+		{ }
+	},
 };

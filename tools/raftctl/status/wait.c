@@ -18,16 +18,11 @@ struct wait_args {
 
 static int options_read(int argc, char **argv, struct wait_args *args)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "timeout", required_argument, NULL, 't' },
-		{ }
-	};
 	int c;
 
 	args->group = NULL;
 	args->timeout_ms = RAFT_WAIT_FOREVER;
-	while ((c = ctl_getopt(argc, argv, "g:t:", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'g')
 			args->group = optarg;
 		else if (c != 't' ||
@@ -135,14 +130,18 @@ static int ctl_wait_applied(int argc, char **argv)
 	return group_wait(&args, RAFT_WAIT_APPLIED, index, &result);
 }
 
+static const struct ctl_option options[] = {
+	CTL_GROUP_OPTION,
+	{ 't', "-t, --timeout", "T", "default: no timeout" },
+	{ }
+};
+
 const struct ctl_command ctl_wait_leader_command = {
 	.name = "wait-leader",
 	.run = ctl_wait_leader,
 	.args = "[NAME] [--timeout T]",
 	.help = "wait until a leader is known, print its id",
-	.options =
-		CTL_GROUP_OPTION
-		"-t, --timeout T     default: no timeout\n",
+	.options = options,
 };
 
 const struct ctl_command ctl_wait_applied_command = {
@@ -150,7 +149,5 @@ const struct ctl_command ctl_wait_applied_command = {
 	.run = ctl_wait_applied,
 	.args = "[NAME] INDEX [--timeout T]",
 	.help = "wait until this node has applied an index",
-	.options =
-		CTL_GROUP_OPTION
-		"-t, --timeout T     default: no timeout\n",
+	.options = options,
 };
