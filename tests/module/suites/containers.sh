@@ -17,6 +17,7 @@ touch "$LAB_EXPECT"
 
 # block N: prints the Nth literal block of the page.
 block() { awk -v n="$1" '/^[^ ]/ { inside = 0 } inside { print substr($0, 5) } /::$/ { inside = ++seen == n }' Documentation/use/run.rst; }
+grant() { example_commands Documentation/operate/checklist.rst 'Who may use the group' 1 | grep -v ^runuser; }
 
 # Only the groups of the host's network have a device, so machine 1 gets that network.
 host_machine() {
@@ -39,13 +40,13 @@ restarts_exceed() { [ "$(restarts)" -gt "$1" ]; }
 major() { cut -d: -f1 /sys/class/raft_log/demo/dev; }
 has_replica() { grep -qs '^raft-group:' /proc/"$(pgrep -x total)"/fdinfo/*; }
 replica_runs() { until_true has_replica || fail "$(journal 1 -n 30)"; }
-total_is() { replica_runs; is "$(at 1 "$(block 3 | grep raftctl)")" "$@"; }
+total_is() { replica_runs; is "$(at 1 "$(block 2 | grep raftctl)")" "$@"; }
 
 # survives BLOCK: the unit in this block gets through a late group, snapshots and a new device number.
 survives() {
 	local before
 	unit_file 1 total.service "$(block "$1")"
-	at 1 "$(block 3 | grep systemctl)"
+	at 1 "$(block 2 | grep systemctl)"
 	until_true restarts_exceed 0
 	unit_is 1 inactive raft@demo
 	at 1 'systemctl enable --now raft@demo'
@@ -80,7 +81,7 @@ survives() {
 
 # sandboxed COMMAND [SETTING...]: runs COMMAND once in the page's service, and prints its output.
 sandboxed() {
-	unit_file 1 once.service "$(block 2)" '[Service]' Type=oneshot Restart=no ExecStart= "ExecStart=-$1" \
+	unit_file 1 once.service "$(block 1)" '[Service]' Type=oneshot Restart=no ExecStart= "ExecStart=-$1" \
 		"StandardOutput=truncate:$TMP/once" "${@:2}"
 	at 1 'systemctl start once'
 	cat "$TMP/once"
@@ -89,10 +90,10 @@ sandboxed() {
 t_service() {
 	local settings
 	host_machine
-	at 1 "$(block 1)"
-	survives 2
+	at 1 "$(grant)"
+	survives 1
 	# These machines keep udev's rules in memory.
-	at 1 "systemctl start udev; $(block 1 | grep -v useradd)"
+	at 1 "systemctl start udev; $(grant | grep -v useradd)"
 	total_is 20 "the total after a boot"
 	is "$(ps -o user= -C total)" app "the user"
 
@@ -121,7 +122,7 @@ t_podman() {
 	local run='podman run --rm' propose='localhost/total /usr/local/bin/raftctl propose -g demo --result 1'
 	host_machine
 	podman_image
-	survives 4
+	survives 3
 	total_is 20 "the total after a boot"
 	at 1 "podman exec total /bin/sh -ec 'echo 1 >/dev/raft-demo/log; echo 2 >/dev/raft'"
 	total_is 28 "the total after a command through each path"

@@ -10,15 +10,13 @@ TEST_LIMIT=1200
 export TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
-only=(none)		# source guide.sh for example(), without running its tests
-# shellcheck source=tests/module/cases/raftctl/guide.sh
-. "$TOP/tests/module/cases/raftctl/guide.sh"
-only=()
+# shellcheck source=tests/module/shared.sh
+. "$TOP/tests/module/shared.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
 
-PAGE=Documentation/use/failover.rst SECTION='nginx on three machines'
+PAGE=Documentation/operate/checklist.rst SECTION='Fail over an address'
 
 # inside I: set up the new namespaces of machine I, and exec its systemd.
 inside() {
@@ -57,16 +55,16 @@ runs() {
 	[ -s "$TMP/systemd.$1" ] && container_exec "$1" systemctl is-system-running 2>&1 | grep -qE '^(running|degraded)'
 }
 
-# Run each command of the manual page on its machine. The join commands get the token on stdin.
+# Run the page's commands that set the service up. The join commands get the token on stdin.
 follow_page() {
 	local i command
-	example "$PAGE" "$SECTION" 1 | sed -E 's/^node(.)# /\1 /' >"$TMP/example"
+	example "$PAGE" "$SECTION" 1 | sed -nE 's/^node(.)# (raftctl (create|join) )/\1 \2/p' >"$TMP/example"
 	: >"$TMP/token"
 	while read -r i command; do
 		container_exec "$i" sh -euc "$command" <"$TMP/token" >"$TMP/out"
 		[ -s "$TMP/token" ] || container_exec 1 raftctl token web >"$TMP/token"
 	done <"$TMP/example"
-	enable=$(example "$PAGE" "$SECTION" 2)
+	enable=$(example_commands "$PAGE" "$SECTION" 1 | grep -e --enable)
 	for i in 1 2 3; do container_exec $i sh -euc "$enable"; done
 }
 

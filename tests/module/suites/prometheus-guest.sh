@@ -16,7 +16,8 @@ LOG=/run/t.log TEST_LIMIT=2000
 set +e
 touch "$LAB_EXPECT"
 
-block() { example Documentation/operate/monitoring.rst 'Prometheus and Grafana' "$1"; }
+PAGE=Documentation/operate/checklist.rst
+block() { example $PAGE "$@"; }
 
 # query EXPRESSION: prints the instances in the result, each after the name of its alert.
 query() {
@@ -37,11 +38,11 @@ machine_start() {
 	at "$1" 'mount -t tmpfs none /etc/default; mount -t tmpfs -o X-mount.mkdir none /var/lib/prometheus'
 	certificate "$1" 90
 	echo "OPTIONS=\"--listen https://10.77.0.$1:2379 --cert-file /etc/raft/server.crt --key-file /etc/raft/server.key" \
-		"$(block 3 | sed "s/10.77.0.1/10.77.0.$1/")\"" | at "$1" 'cat >/etc/default/raft-etcd'
+		"$(block 'Serve the etcd API' 1 | grep -o -e '--listen-metrics-urls [^"]*')\"" | at "$1" 'cat >/etc/default/raft-etcd'
 	at "$1" 'echo "RAFT_ETCD_ALLOW=*" >>/etc/default/raft-etcd'
 	unit_file "$1" exporter.service '[Service]' "Environment=GODEBUG=$GODEBUG" \
 		"ExecStart=$PACKAGES/usr/bin/prometheus-node-exporter --collector.disable-defaults --collector.textfile"
-	at "$1" "$(block 1)"
+	at "$1" "$(example_commands $PAGE 'Set up alerts' 1 | grep ^systemctl)"
 	at "$1" 'systemctl start raft-etcd@demo exporter'
 }
 
@@ -50,7 +51,13 @@ t_prometheus() {
 	demo 3
 	for i in 1 2 3; do machine_start $i; done
 	install -D "$SYSTEMD_STAGE/usr/share/raft/alerts.yml" /usr/share/raft/alerts.yml
-	{ block 2; echo "  - {job_name: etcd, static_configs: [{targets: ['127.0.0.1:2379']}]}"; } >"$TMP/prometheus.yml"
+	{
+		# The default interval of a minute makes the waits cheaper.
+		block 'Set up alerts' 2 | grep -v '^global:'
+		block 'Serve the etcd API' 2
+		echo "  - {job_name: etcd, static_configs: [{targets: ['127.0.0.1:2379']}]}"
+	} >"$TMP/prometheus.yml"
+	block 'Set up alerts' 3 >"$TMP/machines.yml"
 	# The quota is so small that this etcd is full from the start.
 	ns 4 "$PACKAGES/usr/bin/etcd" --data-dir "$TMP/etcd" --quota-backend-bytes 16384 &>"$TMP/etcd.log" &
 	ns 4 "$PACKAGES/usr/bin/prometheus" --config.file "$TMP/prometheus.yml" --storage.tsdb.path "$TMP/tsdb" &

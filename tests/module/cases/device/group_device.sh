@@ -159,11 +159,12 @@ t_device_race() {
 realtime "opening a group's device races with stop and unload" t_device_race 1
 
 manual_lines() { grep -oP "^    \K$1.*" "$TOP/Documentation/use/run.rst"; }
+grant_lines() { example_commands Documentation/operate/checklist.rst 'Who may use the group' 1 | grep "^$1"; }
 
 t_device_udev() {
 	local user='setpriv --reuid nobody --regid app --clear-groups'
 	systemd_boot 1
-	at 1 "$(manual_lines echo)"
+	at 1 "$(grant_lines echo)"
 	at 1 'getent group app || groupadd --system app; systemctl start udev'
 	host_up demo other
 	at 1 "udevadm settle; $user raftctl propose -g demo x"
@@ -189,8 +190,8 @@ t_device_late_rule() {
 	at 1 'getent group app || groupadd --system app; systemctl start udev'
 	host_up demo other
 	at 1 'udevadm settle'
-	at 1 "$(manual_lines echo)"
-	at 1 "$(manual_lines udevadm)"
+	at 1 "$(grant_lines echo)"
+	at 1 "$(grant_lines udevadm)"
 	at 1 'udevadm settle'
 	is "$(stat -c '%G %a' /dev/raft-{demo,other}/log | xargs)" "app 660 root 600" "the devices"
 }

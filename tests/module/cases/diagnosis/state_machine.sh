@@ -71,7 +71,7 @@ t "the death of every raft-etcd alerts from the nodes' metrics alone" t_alert_da
 # Print what Prometheus makes of the manual's job for raft-etcd.
 scrape_daemon() {
 	local job up=1
-	job=$(grep -B2 ":2381'" "$TOP/Documentation/operate/monitoring.rst" | grep -oP 'job_name: \K.*')
+	job=$(grep -B2 ":2381'" "$TOP/Documentation/operate/checklist.rst" | grep -oP 'job_name: \K.*')
 	ns "$1" curl -sf http://127.0.0.1:2381/metrics || up=0
 	echo "up{job=\"$job\"} $up"
 }

@@ -184,7 +184,7 @@ etcd_answers() { at 1 "sleep 8; curl -s http://127.0.0.1:2379/v3/kv/range -d '{\
 t_recipe_etcd_password() {
 	demo 1
 	at 1 'raftctl resize demo 16M; mount -t tmpfs none /etc/default'
-	follow 1 use/etcd 'systemctl enable'
+	at 1 'systemctl enable --now raft-etcd@demo'
 	etcd_answers revision
 	follow 1 use/etcd-operate '\(umask'
 	echo "OPTIONS=\"$(printed use/etcd-operate --password-file)\"" | at 1 'cat >/etc/default/raft-etcd'
