@@ -24,7 +24,7 @@ from harness import eventually, free_port, ok
 
 PACKAGES, RAFT_ETCD = sys.argv[1:3]
 APART = sys.argv[3:] == ["nodes"]
-BIN = f"{PACKAGES}/usr/lib/postgresql/15/bin"
+BIN = str(next(Path(PACKAGES).glob("usr/lib/postgresql/*/bin")))
 PATIENCE = 1500
 PASSWORD = "only-for-this-test"
 # PostgreSQL refuses to run as root.

@@ -16,14 +16,17 @@ packages=$CACHE/patroni
 IN=()
 
 fetch() {
-	local new=$packages.new deb
+	local new=$packages.new deb version
 	lab_lock patroni
 	say "fetching Patroni and PostgreSQL"
 	rm -rf "$packages" "$new"
 	mkdir -p "$new/partial"
+	# Each release of Debian has its own major version of PostgreSQL.
+	version=$(apt-cache depends postgresql | grep -oP 'Depends: postgresql-\K\d+') ||
+		die "apt's lists have no PostgreSQL. As root: apt-get update"
 	# This also downloads the dependencies that are not installed.
 	apt-get -q -y -o APT::Sandbox::User=root -o "Dir::Cache::archives=$new" install --download-only \
-		--reinstall --no-install-recommends patroni python3-etcd postgresql-15 >&2 ||
+		--reinstall --no-install-recommends patroni python3-etcd postgresql{,-client}-"$version" >&2 ||
 		die "Patroni cannot be fetched"
 	for deb in "$new"/*.deb; do dpkg-deb -x "$deb" "$new"; done
 	rm "$new"/*.deb
