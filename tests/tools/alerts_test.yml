@@ -55,6 +55,7 @@ tests:
   - name: a node that lags; the other one is as far as the load lets it be
     interval: 15s
     input_series:
+      - {series: 'raft_leader{group="demo",node="1"}', values: '1x40'}
       - {series: 'raft_log_last_index{group="demo",node="1"}', values: '1000+100x40'}
       - {series: 'raft_peer_match_index{group="demo",node="1",peer="2"}', values: '990+100x40'}
       - {series: 'raft_peer_match_index{group="demo",node="1",peer="3"}', values: '990+10x40'}
@@ -68,6 +69,15 @@ tests:
             exp_annotations:
               summary: 'Node 3 of demo lacks entries that are a minute old: its disk or the network is slow'
               runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmemberlags'
+  - name: nobody lags behind a former leader, whose series have ended while Prometheus was down
+    interval: 15s
+    input_series:
+      - {series: 'raft_leader{group="demo",node="1"}', values: '1x4 0x36'}
+      - {series: 'raft_log_last_index{group="demo",node="1"}', values: '1000+100x40'}
+      - {series: 'raft_peer_match_index{group="demo",node="1",peer="2"}', values: '1000+100x4'}
+      - {series: 'raft_peer_active{group="demo",node="1",peer="2"}', values: '1x4'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: RaftMemberLags, exp_alerts: []}
   - name: a slow disk
     interval: 15s
     input_series:
