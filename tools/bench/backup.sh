@@ -10,7 +10,7 @@ set -euo pipefail
 
 mb=${1:-100} PATH=$RAFT_TOOLS:$PATH
 measure() { command time -f "$mb MB, $1 $2: %e s, %M KiB" "$@" >/dev/null; }
-contents() { { raftctl snapshot --save - && raftctl tail --no-follow --raw; } 2>/dev/null | cksum; }
+contents() { { raftctl snapshot "$1" --save - && raftctl tail "$1" --no-follow --raw; } 2>/dev/null | cksum; }
 
 raft_load
 ip address add 192.0.2.1/24 dev lo
@@ -23,13 +23,13 @@ dd if=/dev/urandom of=state bs=500k count=$((mb * 500))kB iflag=count_bytes stat
 raftctl snapshot --file state --index "$(raftctl show old applied)" >/dev/null
 rm state
 python3 -c "for i in range($mb * 50): print(str(i).ljust(10000, '.'))" | raftctl propose -q --batch 64 -
-before=$(contents)
+before=$(contents old)
 
 measure raftctl backup old backup
 measure raftdump --check backup
 raftctl down old
 rm old.*
 measure raftctl restore new backup --address 192.0.2.1
-[ "$(contents)" = "$before" ] || { echo "the restored data differs" >&2; exit 1; }
+[ "$(contents new)" = "$before" ] || { echo "the restored data differs" >&2; exit 1; }
 echo "$mb MB: ${before#* } bytes are the same"
 raftctl down new
