@@ -110,8 +110,6 @@ switch_off() {
 
 machines() {
 	local i
-	# The page shows the name of a Tuesday's backup.
-	date -s 'next Tuesday 10:00' >/dev/null
 	# Simulated time races ahead while the guest waits for a real disk, so the logs' ext4 is in memory.
 	mount -t tmpfs -o X-mount.mkdir,size=3G none $DISK
 	truncate -s 2G $DISK/image
@@ -144,10 +142,11 @@ type_command() {
 	echo "${NAMES[$1]}# $2"
 	output=$(on "$1" "$2" 2>&1 <<<"$token") || status=$?
 	[ -z "$output" ] || { output+=$'\n'; echo -n "$output"; }
-	if [ "$2" = 'systemctl reboot' ]; then
+	if [[ $2 == *'systemctl reboot' ]]; then
+		# The shutdown can interrupt systemctl.
+		status=0 output=${output%Call to Reboot failed*}
 		goes_off "$1"
 		switch_on "$1"
-		return
 	fi
 	[ $status = 0 ] || differs "exit code $status on ${NAMES[$1]}: $2"
 	[[ $# = 2 || -z $3 && $2 == @(apt|systemctl)\ * || $output =~ ^$3$ ]] || differs "the output on ${NAMES[$1]}: $2"
@@ -190,6 +189,7 @@ connects() { stranger timeout 2 bash -c "exec 3<>/dev/tcp/192.0.2.$1/$2"; }
 # alerts STATE: prints the names of the alerts in that state.
 alerts() {
 	on 4 "promtool query instant http://localhost:9090 'ALERTS{alertstate=\"$1\"}'" >"$TMP/alerts" || return
+	cat "$TMP/alerts" >&2
 	grep -oP 'alertname="\K\w+' "$TMP/alerts" | sort -u | xargs
 }
 
@@ -248,7 +248,7 @@ check_result() {
 		holds "monitor has the newest backup of $group" \
 			cmp "$DISK/root1/var/backups/raft/$group.Tue.backup" "$DISK/root4/home/raft-backup/files/$group.Tue.backup"
 	done
-	holds "node1's key opens no shell" fails on 1 'ssh -i /root/.ssh/raft-backup raft-backup@monitor true'
+	holds "node1's key opens no shell" fails on 1 'ssh -i /root/.ssh/raft-backup raft-backup@monitor id'
 	sleep 30
 	holds "no alert fires" prints '' alerts firing
 
@@ -274,5 +274,7 @@ t_production() {
 }
 
 if [ "${1:-}" = inside ]; then inside "$2"; fi
+# The page shows the name of a Tuesday's backup.
+date -s 'next Tuesday 10:00' >/dev/null
 t '"Before production" works as printed, and its result survives a reboot' t_production 4
 tests_done
