@@ -236,6 +236,8 @@ static inline void case_timeout_waits_for_unread_messages(struct raft_case_env *
 	c->now += 1000 * CASE_MS;
 	for (id = 1; id <= 2; id++) {
 		tick.unread_since = c->now - 1001 * CASE_MS;
+		/* A follower's first timeout only moves its deadline to its turn. */
+		case_step(c, &c->nodes[id - 1], &tick);
 		case_step(c, &c->nodes[id - 1], &tick);
 		CASE_EXPECT(c, case_status(c, id)->leader == 1);
 		CASE_EXPECT(c, c->nodes[id - 1].up.deadline < c->now);
