@@ -162,6 +162,10 @@ static void formats(void)
 	ok(s.format_index == 1 && takes_packed(), "a repeated change of format counts once");
 	apply((struct command){ .format = FORMAT_FIRST });
 	ok(!takes_packed(), "a packed command that arrives after a downgrade is void");
+	apply((struct command){ .format = FORMAT_JUMPS });
+	apply((struct command){ .format = FORMAT_QUIET });
+	ok(store_format(&s) == FORMAT_QUIET && s.format_index == at - 1,
+	   "the switch from format 3 to 4 keeps the index that a daemon of 0.10 waits for");
 }
 
 static bool is_too_old(const char *command)
