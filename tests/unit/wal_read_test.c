@@ -348,8 +348,33 @@ static void test_readable_again(bool cut)
 	refused = 0;
 	log_read(boot.base + 1);
 	ok(last == 4 && boot.hs.reach && refused,
-	   cut ? "... also if the first of them has a mark" :
+	   cut ? "... also if they begin the log" :
 		 "a read finds other records than recovery did");
+	end();
+}
+
+/*
+ * Recovery reads from a mirror that has missed a truncation, and later reads come from the other
+ * mirror.  The entries there have valid checksums, but the entry after them does not continue them.
+ */
+static void test_other_mirror(void)
+{
+	static u8 stale[DISK_BYTES], current[DISK_BYTES];
+
+	begin(64);
+	while (last < 3)
+		log_write(last + 1, 1, 1);
+	memcpy(stale, disk.medium, DISK_BYTES);
+	log_write(3, 1, 2);
+	raft_wal_close(wal, NULL);
+	memcpy(current, disk.medium, DISK_BYTES);
+	memcpy(disk.medium, stale, DISK_BYTES);
+	log_open();
+	log_write(4, 1, 3);
+	memcpy(disk.medium + RING + 2 * BLOCK, current + RING + 2 * BLOCK, BLOCK);
+	refused = 0;
+	log_read(1);
+	ok(boot.last_index == 3 && refused, "... also if the log has grown since");
 	end();
 }
 
@@ -625,6 +650,7 @@ int main(void)
 	test_many_epochs();
 	test_readable_again(false);
 	test_readable_again(true);
+	test_other_mirror();
 	test_still_unreadable();
 	test_read_once(3900, "a compacted log is read once");
 	test_read_once(66000, "... also if its records straddle the read-ahead");
