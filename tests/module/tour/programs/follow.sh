@@ -32,6 +32,10 @@ progress() { count_lines "$TMP/delivered.$1" "^[0-9]+ $1"; }
 # The programs are frozen, so that the restored log ends with the backup's last command.
 # The victim is deaf by then, and the restore discards the commands that it has missed.
 before_restore() {
+	# A restore appends 2048 entries. The old log must grow as much, or no index is given out again.
+	ns "$leader" "$RAFT_TOOLS/module-sessions" 2048
+	fill "$leader" 1
+	doze 1
 	signal STOP 1 2 3
 	epoch
 	echo "$epoch $(raft_get "$GROUP" "$victim" commit)" >>"$TMP/heard.$victim"
