@@ -20,13 +20,16 @@
 /*
  * Return @p's sort key in the order of turns. Fit voters go first. The rest of the order differs by
  * group and term, so that the leaders of many groups spread over the machines.
+ *
+ * All voters must agree on the order, so it uses the leader's list. @p->fitness would not do,
+ * because the first message from another follower resets it.
  */
 static u64 turn_key(const struct raft *r, const struct raft_peer *p)
 {
 	u64 z = (p->id + r->term + r->identity.history) * 0x9e3779b97f4a7c15ULL;
 
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
-	return (u64)(p->fitness != RAFT_FIT) << 63 | z >> 1;
+	return (u64)!p->listed_fit << 63 | z >> 1;
 }
 
 static bool goes_earlier(const struct raft *r, const struct raft_peer *p)
