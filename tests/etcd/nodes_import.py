@@ -58,10 +58,14 @@ with migration.etcd() as port:
     with held(Client(first.host, 2379), lambda relay: start("%s:%d" % relay.address)) as process:
         replace(third)
     expect_in("members have changed", process.communicate()[0], "a new member fails the import")
-    expect_in("or none", start().communicate()[0], "the next import needs that member's daemon")
     third.start()
-    expect_in("has not finished", str(wait_for(lambda: read(third))), "which serves nothing")
-    expect_in("Imported 60 keys", start().communicate()[0], "the import can be repeated")
+    expect_in("has not finished", str(wait_for(lambda: read(third))), "its daemon serves nothing")
+    replace(third)
+    expect_in("Imported 60 keys", start().communicate()[0],
+              "the import can be repeated while a new member has no daemon")
+    third.start()
+    third.wait_until_ready()
+    expect(read(third)["kvs"] == wanted, True, "that member gets the keys later")
 
 replace(third)
 third.start()
