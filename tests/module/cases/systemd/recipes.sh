@@ -10,7 +10,7 @@ IDLE=('[Service]' 'ExecStart=/bin/sleep infinity')
 
 # printed PAGE START: prints the first command on this page of the manual that begins with START.
 printed() {
-	grep -ozP "\`\`\K$2[^\`]*|\n +\K$2.*" "$TOP/Documentation/$1.rst" | head -zn 1 | tr '\n\0' ' \n' | grep . ||
+	grep -ozP "\`\`\K$2[^\`]*|\n +(\w+# )?\K$2.*" "$TOP/Documentation/$1.rst" | head -zn 1 | tr '\n\0' ' \n' | grep . ||
 		echo "echo '$1 has no $2'; false"
 }
 # follow I PAGE START: runs that command from the manual on machine I.
@@ -83,8 +83,8 @@ t_recipe_timers() {
 	local unit folder=/home/lab-operator metrics=/var/lib/prometheus/node-exporter/raft.prom
 	demo 1
 	at 1 'raftctl set demo StateGroup=4711; raftctl lead demo --enable -- /bin/sleep infinity; sleep 10'
-	follow 1 operate/backup 'systemctl enable'
-	follow 1 operate/monitoring 'systemctl enable'
+	follow 1 operate/checklist 'systemctl enable --now raft-backup'
+	follow 1 operate/checklist 'systemctl enable --now raft-metrics'
 	at 1 'systemctl start raft-backup@demo; raftdump --check /var/backups/raft/demo.???.backup; sleep 5'
 	# The sandboxed unit must export the same metrics as a plain raftctl.
 	at 1 "diff <(raftctl metrics | cut -d' ' -f1) <(cut -d' ' -f1 $metrics); grep 'running.* 1\$' $metrics"
@@ -147,7 +147,7 @@ floating_address() {
 	at 1 'raftctl create web --log-size 1M --force' >"$TMP/token"
 	for i; do at "$i" 'raftctl join web 10.77.0.1' <"$TMP/token"; done
 	for i in 1 2; do
-		at $i "$(printed use/failover 'raftctl lead web --enable' | sed "s/192.0.2/10.77.0/; s/'curl.*'/true/")"
+		at $i "$(printed operate/checklist 'raftctl lead web --enable' | sed "s/192.0.2/10.77.0/; s/'curl.*'/true/")"
 	done
 	sleep 15
 	follow 1 use/failover 'raftctl lead web --status' | grep 'node 1'
