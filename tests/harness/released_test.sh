@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# released_test.sh - checks how the tests of the previous release are selected. A clone that lacks
-# that release must skip them. Otherwise, a test may be left out only if the work tree has an
+# released_test.sh - checks how the tests of the supported releases are selected. A clone that lacks
+# those releases must skip them. Otherwise, a test may be left out only if the work tree has an
 # identical one. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
@@ -10,13 +10,13 @@ cd "$(dirname "$0")/../.." || exit 2
 
 # shellcheck source=tests/released/versions.sh
 . tests/released/versions.sh
-listed() { sed -nE 's/^(0\.\S+) +([0-9a-f]{7,}) .*/\1 \2/p' Documentation/releases.rst | head -n 1; }
-accepts "releases.rst names the same commit" test "$(listed)" = "${RELEASE_TABLE[*]}"
+listed() { sed -nE 's/^(0\.\S+) +([0-9a-f]{7,}) .*/\1 \2/p' Documentation/releases.rst | head -n ${#RELEASES[@]} | xargs; }
+accepts "releases.rst names the same commits" test "$(listed)" = "${RELEASE_TABLE[*]}"
 
 copy tests/tap.sh tests/released/{run.sh,upgrade-guest.sh,versions.sh,distinct.py} tests/scenarios/released tools/lab/lib.sh
 cd "$tmp/tree" || exit 2
 accepts "a missing release is skipped" tests/released/run.sh sim quick
-says '0.10 [#] SKIP missing .*unshallow'
+says "${RELEASES[0]} [#] SKIP missing .*unshallow"
 
 cases=tests/module/cases/raftctl/some.sh
 stand_in $cases 'SIZE=1

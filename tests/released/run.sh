@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh sim|module|raftctl quick|full|long [VERSION] - tests today's version together with the
-# previous release: in user space, on the module, or by its own tests of raftctl. TAP on stdout.
+# run.sh sim|module|raftctl quick|full|long [VERSION] - tests today's version together with each
+# supported release: in user space, on the module, or by its own tests of raftctl. TAP on stdout.
 #
 #   quick   few seeds and cases
 #   full    all of them
@@ -61,8 +61,9 @@ test_raftctl() {
 	local names
 	make -s programs build/standin.so
 	names=$(tests/released/distinct.py "$(commit_of "$version")")
+	[ -n "$names" ] || { tap_skip "$version" "today's version has all its tests of raftctl unchanged"; return; }
 	# shellcheck disable=SC2086
-	[ -z "$names" ] || tap_include "$version" tests/released/raftctl.sh "$version" $names
+	tap_include "$version" tests/released/raftctl.sh "$version" $names
 }
 
 use_ccache

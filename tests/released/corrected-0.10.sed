@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# Edits to the previous release's tests, for raftctl.sh. Each gives its reason. Empty this file at a release.
+# Edits to the tests of 0.10, for raftctl.sh. Each gives its reason.
 
 # These checks mimic a module older than 0.5.
 /^# raftctl must skip settings that an old module lacks/,/too old for Join/d
