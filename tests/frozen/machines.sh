@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# machines.sh - what freeze-guest.sh and open-guest.sh share: four machines with their own /etc/raft
+# machines.sh - what freeze-guest.sh and open.sh share: four machines with their own /etc/raft
 # and /var/lib/raft, and the programs that run on them. Source it in the guest.
 
 TMP=/run/t LOG=/run/t.log
