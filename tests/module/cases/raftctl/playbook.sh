@@ -185,10 +185,15 @@ t_token_forms() {
 		printf "$form" "$token" >"$TMP/token"
 		joins 1
 	done
-	{ printf '\xff\xfe'; echo "$token" | sed 's/./&\x00/g'; } >"$TMP/token"
-	joins 1
+	for form in UTF-16 UTF-16LE UTF-16BE; do
+		iconv -t $form <<<"$token" >"$TMP/token"
+		refused 2 'the token is in UTF-16: save the file as UTF-8' joins 1
+		refused 2 'stdin: the token is in UTF-16' on 1 join g 10.77.0.1 "<$TMP/token"
+	done
+	# NUL bytes without a token are not UTF-16, as in a loop over the output of find -print0.
+	on 1 join g 10.77.0.1 "</dev/zero"
 	printf '%s\xe2\x80\x93%s\n' "${token:0:30}" "${token:31}" >"$TMP/token"
 	refused 2 'non-ASCII character' joins 1
 	refused 2 'stdin: the token is incomplete' on 1 join g 10.77.0.1 "<<<${token:0:40}"
 }
-t "a token is found in UTF-16, and between curly quotes" t_token_forms 1
+t "a token is found between curly quotes, and refused in UTF-16" t_token_forms 1
