@@ -53,31 +53,36 @@ if needs "checkpatch and kernel-doc" linux-source-6.12; then
 	lint kernel-doc "$scripts" perl "$scripts/kernel-doc" -none -Wall < <(files {kmod,uapi}'/*.[ch]')
 fi
 
-! grep -rn '^#.*RAFT_FAULTS' kmod --include='*.c' --exclude=fault.c --exclude-dir=tests
-tap_result $? "no fault hook in a production file"
-! grep -rnE 'LINUX_VERSION_CODE|KERNEL_VERSION' kmod --include='*.[ch]'
-tap_result $? "names and types of the kernel are asked for, not its version"
-! grep -rn '<kunit/' kmod --exclude-dir=tests
-tap_result $? "only tests include KUnit's headers, some of which early 6.1 lacks"
-! grep -rnE 'bswap|\bswab[0-9]' kmod tools --include='*.[ch]'
-tap_result $? "no byte swap that ignores the machine's byte order"
-! grep -rnE '\bBUG(_ON)?\(' kmod --include='*.[ch]'
-tap_result $? "no BUG()"
-! grep -rnE '\b(TODO|FIXME|XXX|HACK)\b' kmod uapi tools --include='*.[ch]' --include='*.sh'
-tap_result $? "nothing is left for later in the code"
+# no_match GREP-ARGUMENT...: prints the lines that match. Fails if there are any, or if grep fails.
+no_match() { grep -n "$@" </dev/null; [ $? = 1 ]; }
+
+mapfile -t shell < <(files '*.sh')
+mapfile -t shell_tests < <(files 'tests/*.sh')
+tap_check "no fault hook in a production file" \
+	no_match -r '^#.*RAFT_FAULTS' kmod --include='*.c' --exclude=fault.c --exclude-dir=tests
+tap_check "names and types of the kernel are asked for, not its version" \
+	no_match -rE 'LINUX_VERSION_CODE|KERNEL_VERSION' kmod --include='*.[ch]'
+tap_check "only tests include KUnit's headers, some of which early 6.1 lacks" \
+	no_match -r '<kunit/' kmod --exclude-dir=tests
+tap_check "no byte swap that ignores the machine's byte order" \
+	no_match -rE 'bswap|\bswab[0-9]' kmod tools --include='*.[ch]'
+tap_check "no BUG()" no_match -rE '\bBUG(_ON)?\(' kmod --include='*.[ch]'
+tap_check "nothing is left for later in the code" \
+	no_match -rE '\b(TODO|FIXME|XXX|HACK)\b' kmod uapi tools --include='*.[ch]' --include='*.sh'
 # Test files share one shell, so such a function would shadow the tool in later files.
-! git ls-files '*.sh' | xargs -r grep -nE '^(awk|cat|cmp|cp|cut|dd|diff|find|grep|head|kill|mv|rm|sed|sleep|sort|stat|tail|tr|wc|xargs)\(\)'
-tap_result $? "no function has the name of a tool"
+tap_check "no function has the name of a tool" \
+	no_match -E '^(awk|cat|cmp|cp|cut|dd|diff|find|grep|head|kill|mv|rm|sed|sleep|sort|stat|tail|tr|wc|xargs)\(\)' \
+	"${shell[@]:?}"
 # A substitution hides cmp's exit code, and cmp reports a shorter input only on stderr.
-! git ls-files 'tests/*.sh' | xargs -r grep -nE '\$\([^()]*\bcmp .*\)'
-tap_result $? "no comparison in a command substitution"
+tap_check "no comparison in a command substitution" no_match -E '\$\([^()]*\bcmp .*\)' "${shell_tests[@]:?}"
 unguarded='"\$\((?!output |errors |matching )'
-! files 'tests/*.sh' | xargs -r grep -nP -e "\bis $unguarded(.*\)\" (\"\"|'') |.*\| (grep -c|wc ).*\)\" 0 )|! [^|]*\| grep.*\|\| fail"
-tap_result $? "no check for empty output passes when its command fails: see output in tests/tap.sh"
-git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$dir/spdx
+tap_check "no check for empty output passes when its command fails: see output in tests/tap.sh" \
+	no_match -P "\bis $unguarded(.*\)\" (\"\"|'') |.*\| (grep -c|wc ).*\)\" 0 )|! [^|]*\| grep.*\|\| fail" \
+	"${shell_tests[@]:?}"
+mapfile -t sources < <(files '*.[ch]' '*.sh')
+output or_none grep -L SPDX-License-Identifier "${sources[@]:?}" >$dir/spdx
 [ ! -s $dir/spdx ]
-tap_result $? "every file says its licence"
-cat $dir/spdx
+tap_result $? "every file says its licence" $dir/spdx
 
 tap_check "tests/README has a line for each folder" \
 	diff <(grep -oP '^  \K\w+(?=/)' tests/README) <(files 'tests/*/*' | cut -d/ -f2 | sort -u)
@@ -91,7 +96,7 @@ tried_targets() {
 	grep -hoP "(\bmakes|\binside make|\b(starts|calls) '.*?') \K[a-z][\w./-]*|for target in \K[^;]*" \
 		tests/tools/targets.sh tests/ports/first-run.sh | tr ' ' '\n'
 }
-all_targets_tried() { named_targets >$dir/targets && ! grep -vxFf <(tried_targets) $dir/targets; }
+all_targets_tried() { named_targets >$dir/targets && no_match -vxFf <(tried_targets) $dir/targets; }
 tap_check "a test runs each make target that the manual names" all_targets_tried
 tap_check "the pictures match their sources" Documentation/pictures/draw.sh --check
 tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation tests/runbooks/cases.sh
