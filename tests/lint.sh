@@ -6,9 +6,6 @@
 #
 # COMMAND gets files of LIST as arguments, and accepts them if it succeeds and prints nothing. The
 # cache has a stamp for each accepted file, keyed by path, contents, COMMAND and VERSION.
-#
-# If LINT_LIMIT is set, at most that many files are checked, the most recently changed first. The
-# others count as a skipped test, and the next run goes on with them.
 
 # lint_inputs FILE: FILE and the scripts that it sources, because `shellcheck -x` reads them too.
 lint_inputs() {
@@ -19,16 +16,6 @@ lint_inputs() {
 	for sourced in $(sed -nE 's/^\s*# shellcheck .*source=(\S+).*/\1/p; s/^\s*\. ([a-z]\S+)$/\1/p' "$1"); do
 		lint_inputs "$sourced"
 	done
-}
-
-# lint_newest_first FILE...
-lint_newest_first() {
-	{
-		git diff --name-only HEAD
-		git ls-files -o --exclude-standard
-		git log -n 100 --format= --name-only
-		printf '%s\n' "$@"
-	} 2>/dev/null | grep -xFf <(printf '%s\n' "$@") | awk '!seen[$0]++'
 }
 
 lint() {
@@ -44,10 +31,6 @@ lint() {
 		[ -e "${stamp[$file]}" ] || todo+=("$file")
 	done
 	[ ${#stamp[@]} != 0 ] || status=1
-	if [ ${#todo[@]} -gt "${LINT_LIMIT:-${#todo[@]}}" ]; then
-		tap_skip "$name: $((${#todo[@]} - LINT_LIMIT)) older files" "not in the cache yet; make style checks all"
-		mapfile -t -n "$LINT_LIMIT" todo < <(lint_newest_first "${todo[@]}")
-	fi
 	# Check in batches, so that one bad file does not keep all others out of the cache.
 	for ((i = 0; i < ${#todo[@]}; i += 10)); do
 		batch=("${todo[@]:i:10}")

@@ -61,7 +61,7 @@ kunit_module() {
 	return 1
 }
 
-run_kunit() { TIER=quick tests/kunit.sh "$kernel"; }
+run_kunit() { TIER=ci tests/kunit.sh "$kernel"; }
 kunit() { ! kunit_module || tap_include '' run_kunit; }
 
 # A failed assertion must also be reported under kmod/tests/runner.

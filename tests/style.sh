@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# style.sh [--quick] - static checks of the sources and documents. TAP on stdout.
+# style.sh - static checks of the sources and documents. TAP on stdout.
 #
 # The slow checkers run only on files that they have not accepted before: tests/lint.sh.
 set -u
@@ -12,7 +12,6 @@ cd "$(dirname "$0")/.." || exit 2
 # shellcheck source=tests/lint.sh
 . tests/lint.sh
 . tests/runner/needs.sh
-[ "${1:-}" != --quick ] || LINT_LIMIT=100
 dir=build/style
 mkdir -p $dir
 

@@ -13,7 +13,7 @@ out=$PWD/build/coverage
 all_parts() {
 	local machine
 	echo simulator unit kunit scenarios fence no-ipv6
-	for machine in sim real vm; do tests/module/plan.py files full $machine; done | sort -u
+	for machine in sim real vm; do tests/module/plan.py files $machine; done | sort -u
 }
 
 tests_of() {
@@ -36,7 +36,7 @@ simulator() {
 		tests/scenarios/list.sh | xargs build/raft-sim-coverage run ${window:+--window $window}
 	done
 	build/raft-sim-coverage run tests/scenarios/network/*.scn
-	TIER=quick tests/steps.sh random_runs build/raft-sim-coverage
+	TIER=ci tests/steps.sh random_runs build/raft-sim-coverage
 }
 
 unit() {
@@ -69,7 +69,7 @@ measure() {
 	case $1 in
 	simulator | unit) on_host "$2" "$1" ;;
 	kunit) in_guest "$2" tests/kunit.sh ;;
-	scenarios) TIER=quick in_guest "$2" tests/steps.sh module_um ;;
+	scenarios) in_guest "$2" tests/steps.sh module_um '*/fig*' '*/pitfall[01]*' ;;
 	fence | no-ipv6) in_guest "$2" "tests/module/suites/$1.sh" ;;
 	*) TEST_FAULTS=1 in_guest "$2" tests/module/host.sh um "$1" ;;
 	esac

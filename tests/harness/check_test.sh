@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # check_test.sh - runs check.sh with mock steps, to test how it handles failures, hangs, unsupported
-# machines and cached results. TAP on stdout.
+# machines, shards and interrupted runs. TAP on stdout.
 # shellcheck disable=SC2016
 set -u
 cd "$(dirname "$0")/../.." || exit 2
@@ -17,16 +17,20 @@ listed() { local step; for step; do [[ $step == --* ]] || grep -q "^${step%:*} "
 # shellcheck disable=SC2046
 accepts "the checklists name steps that exist" listed $(checklists | grep -oP '``tests/check.sh \K[^`]+')
 defined() { local step; for step; do grep -q "^${step//-/_}()" tests/steps.sh; done; }
-parallel_steps() { awk '/^[a-z]/ && $3 == "shared" { print $1 }' tests/runner/steps.txt; }
-accepts "the benchmarks start first" test "$(parallel_steps | head -n 3 | xargs)" = "count latency crowd"
 # shellcheck disable=SC2046
 accepts "each step has a function" defined $(grep -o '^[a-z][^ ]*' tests/runner/steps.txt)
 
-copy .ci/run tests/{check.sh,tap.sh,runner,released/versions.sh} tools/lab/lib.sh
+copy .ci/run tests/{check.sh,tap.sh,runner} tools/lab/lib.sh
 cd "$tmp/tree" || exit 2
-sed -i -nE '/^(smoke-(build|cases|unit)|programs|unit|models|kernels|cases-vm|kunit|drill) /p' tests/runner/steps.txt
-printf 'check:\n\t@tests/check.sh --smoke\ncheck-ci:\n\t@tests/check.sh\n' >Makefile
-stand_in tests/module/plan.py '[ "$1" = left ] && echo 7 cases are left || printf "%s\n" one/file other/file'
+mkdir tests/tiers
+# list TARGET PART...: writes the list of that make target.
+list() { printf -- '- %s\n' "${@:2}" >"tests/tiers/$1.txt"; }
+list check smoke-build smoke-cases smoke-unit
+list check-host programs unit
+list check-ci programs kernels unit cases-vm drill:1-2 kunit
+list check-full programs smoke-cases unit models drill:1-8 drill:9-16
+list check-long programs
+printf 'check:\n\t@tests/check.sh --check\ncheck-ci:\n\t@tests/check.sh --ci\n' >Makefile
 # Mock an ordinary user on Debian with two CPUs. QEMU is missing if NO_QEMU is set.
 stand_in bin/id 'echo 1000'
 stand_in bin/nproc 'echo 2'
@@ -43,35 +47,34 @@ steps 'echo "ok - $1"'
 accepts "named steps and parts" check --full unit drill:9-16
 says '^3 passed, 0 failed, 0 skipped'
 rejects "a step that does not exist" 'no step is called unti' check unit unti
-rejects "a part that does not exist" 'its parts are: 1-2' check drill:5
+rejects "a part that does not exist" 'its parts are: 1-2 1-8 9-16$' check drill:5
+accepts "a part that only another tier lists" check drill:9-16
+says '^== drill:9-16 '
 rejects "an option that does not exist" 'unknown option --fulll' check --fulll
 accepts "--help" check --help
-says '^  kernels cases-vm drill kunit$'
+says '^  kunit +KUnit in UML$'
 steps 'echo "ok - $1"; [ "$1" != models ]'
-accepts "the smoke and quick tiers, under .ci/run" bash .ci/run
-says 'left to make check-full: models'
+accepts "make check and make check-ci, under .ci/run" bash .ci/run
+says 'left to make check-full: models\.'
 says '^The module was tested, '
-says '^7 cases are left'
 says '^make check-ci: 6 passed'
 says '^9 passed, 0 failed, 1 skipped$'
 says '^== smoke-unit '
 rejects "the full tier runs the failing step" 'models exited with 1' check --full
-says '^== smoke-cases '
-rejects "it does not repeat the unit tests of make check" '' grep smoke-unit build/check/seconds-full
 accepts "the host tier" check --host
 says '^The module was not tested'
 says '^2 passed'
 LAB_OS_RELEASE=/dev/null accepts "another distribution" check
 says '^The module was not tested: missing Debian'
 says '^2 passed'
-LAB_OS_RELEASE=/dev/null accepts "make check there" check --smoke
+LAB_OS_RELEASE=/dev/null accepts "make check there" check --check
 says '^The module was tested, '
 NO_QEMU=1 accepts "a user without QEMU" check
 says 'tested only in part: missing packages: qemu'
 NO_QEMU=1 rejects "the same under .ci/run" 'cases-vm: may not be skipped, .* qemu' bash .ci/run
 steps 'echo "ok - $1 # SKIP missing root"'
 rejects "a test lacks a privilege under .ci/run" 'may not be skipped, .* root' bash .ci/run
-rejects "make check has not tested the module" 'not tested. make check-host' check --smoke
+rejects "make check has not tested the module" 'not tested. make check-host' check --check
 steps 'echo "ok - $1"; [ "$1" != smoke_cases ]'
 rejects "only make check fails under .ci/run" '^9 passed, 1 failed' bash .ci/run
 
@@ -128,48 +131,52 @@ steps 'for _ in {1..600}; do [ -e build/cases_vm ] || [ "$1" != kernels ] || sle
 [[ $1 != @(kunit|drill) || -e build/kernels ]] && touch "build/$1" && echo "ok - $1"'
 accepts "only the steps that boot the kernel wait for it" check
 
-# Each part appends its name to build/ran. The step "models" also runs build/extra.
-sed -i -E '/^(smoke-\w+|programs|kernels|kunit|drill) /d' tests/runner/steps.txt
-sed -i '1i programs host setup - all' tests/runner/steps.txt
-steps 'echo "${2:-$1}" >>build/ran; [ "$1" != models ] || . build/extra; echo "ok - $1"'
+# Each part appends its name and arguments to build/ran. The step "models" also runs build/extra.
+list check-ci programs unit 'cases-vm:some t_a'
+printf '%s\n' '    t_b # a comment' >>tests/tiers/check-ci.txt
+list check-full programs unit models cases-vm:one cases-vm:other
+steps 'echo "${2:-$1}" "${@:3}" >>build/ran; [ "$1" != models ] || . build/extra; echo "ok - $1"'
+commit() { git add . && git -c user.name=x -c user.email=x commit -qm x; }
 git init -q
 echo build >.gitignore
+commit
 ran() { : >build/ran; check "${@:2}" || :; diff <(sed /programs/d build/ran | sort | xargs) - <<<"$1"; }
 all='models one other unit'
 echo 'exit 1' >build/extra
 accepts "the full tier with a failure" ran "$all" --full
 says '^4 passed, 1 failed'
 says '^ +[0-9]+ s  cases-vm:one$'
+accepts "only the parts that passed have seconds" cat build/check/check-full.txt
+says '^[0-9]+ +cases-vm:one$'
+says '^- models$'
 echo 'echo "ok - $1 # SKIP missing spin"; exit' >build/extra
 accepts "a second call runs only the failed part" ran models --full
 says '^models failed in an earlier call'
-echo 'mkdir tests/models; touch tests/models/new.pml' >build/extra
+echo 'touch new.pml' >build/extra
 accepts "a part that lacked a package runs again" ran models --full
-rm -r tests/models
+rm new.pml
 : >build/extra
-accepts "so does a part whose input changed while it ran" ran models --full
+accepts "so does a part during which the tree changed" ran models --full
 says '^5 passed, 0 failed'
+accepts "a finished run repeats nothing" ran '' --full
 accepts "a named step runs again" ran unit --full unit
-accepts "the quick tier reuses nothing" ran 'cases_vm unit'
-stand_in tests/module/cases/one/file.sh '# a comment'
-accepts "a changed file of cases repeats its own part" ran one --full
-echo '# a comment' >>tests/check.sh
-accepts "a change to check.sh keeps the results" ran '' --full
-# Each part of cases-vm took 100 s in the earlier call.
-sed -i -E 's/[0-9]+$/100/' build/check/passed/full/cases-vm.*/*
-accepts "a resumed run" ran '' --full
-accepts "a named step after it" ran unit --full unit
-accepts "the tier's seconds add up the parts of each step" head -n 1 build/check/seconds-full
-says '^200 cases-vm$'
-accepts "the named step's seconds are beside them" grep -xE '[0-9]+ unit' build/check/seconds-full-named
-RAFT_KVM=other accepts "a variable of the tests is an input" ran "$all" --full
-stand_in kmod/new.c ''
-accepts "a changed source file repeats all parts" ran "$all" --full
+accepts "make check-ci reuses nothing, and a part gets its arguments" ran 'some t_a t_b unit'
+accepts "... also the second time" ran 'some t_a t_b unit'
+RAFT_KVM=other accepts "another variable of the tests repeats all parts" ran "$all" --full
+stand_in README ''
+accepts "so does a new file" ran "$all" --full
+commit
+accepts "so does another commit" ran "$all" --full
+echo >>README
+accepts "so does an edit" ran "$all" --full
 
-echo 'cases-newest full shared - -' >>tests/runner/steps.txt
-CHECK_TURN=0 accepts "the full tier runs a share of the parts" ran other/file --full cases-newest
-says '^This was turn 0. 1 parts are left'
-CHECK_TURN=1 accepts "the next turn runs the others" ran one/file --full cases-newest
-CHECK_TURN=1 accepts "a named part runs out of turn" ran other/file --full cases-newest:other/file
-accepts "the long tier runs all parts" ran 'one/file other/file' --long cases-newest
+printf '%s\n' '9 programs' '5 kernels' '30 unit' '100 models' '40 fuzz' '35 kunit' >tests/tiers/check-ci.txt
+accepts "the first shard has the longest part, and builds no kernel" ran models --shard 1/2
+says '^== programs '
+accepts "the second has the others, which take as long" ran 'fuzz kernels kunit unit' --shard 2/2
+says '^== programs '
+rejects "a shard that does not exist" 'from 1 to N' check --shard 3/2
+rejects "a shard of named steps" 'name no steps' check --shard 1/2 unit
+list check-ci programs unti
+rejects "a list with an unknown step" 'check-ci.txt names unti' check
 tap_done

@@ -176,57 +176,21 @@ accepts "alone: one after the other" alone
 echo '22 7 1' >>"$TICKS"
 rejects "alone: the first one runs on" 'token 7 ran on node 1 for 2 ms' alone
 
-# --- Which tier runs a case ------------------------------------------------------
+# --- Which machine runs a case ---------------------------------------------------
 
-planned() { local machine; for machine in sim real vm; do tests/module/plan.py "$1" $machine; done | tr ' ' '\n'; }
-# runs_all TIER PATTERN FILE...: checks that TIER runs every case that PATTERN finds in the files.
-runs_all() { grep -hoP "${@:2}" >"$tmp/names" && ! grep -vxFf <(planned "$1") "$tmp/names"; }
-accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/*
-accepts "plan.py: the quick tier has the case of each mutant" runs_all quick '\((module|tools) \Kt_\w+' -r tests/mutants --include='*.txt'
+planned() { local machine; for machine in sim real vm; do tests/module/plan.py own $machine; done | xargs -n 1 | sort; }
+declared() { grep -hoP '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/* | sort; }
+accepts "plan.py: each case but the long ones has one machine" diff <(planned) <(declared)
 accepts "mutants.py: each mutant of the programs fits their sources" tests/mutants/mutants.py check
 rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
-copy tests/module/plan.py tests/released/versions.sh
+copy tests/module/plan.py
 stand_in tests/module/cases/cluster/new.sh 't_forgotten() { :; }'
-rejects "plan.py: a case that no line declares" t_forgotten "$tmp/tree/tests/module/plan.py" full vm
+rejects "plan.py: a case that no line declares" t_forgotten "$tmp/tree/tests/module/plan.py" own vm
 stand_in tests/module/cases/cluster/new.sh '# machine: qemu'
-rejects "plan.py: a file that names no machine" 'cluster/new.sh needs' "$tmp/tree/tests/module/plan.py" full vm
+rejects "plan.py: a file that names no machine" 'cluster/new.sh needs' "$tmp/tree/tests/module/plan.py" own vm
 mv "$tmp"/tree/tests/module/cases/{cluster/,}new.sh
-rejects "plan.py: a file outside the folders" 'folder of its subject' "$tmp/tree/tests/module/plan.py" full vm
+rejects "plan.py: a file outside the folders" 'folder of its subject' "$tmp/tree/tests/module/plan.py" own vm
 rm "$tmp/tree/tests/module/cases/new.sh"
-
-some=tests/module/cases/cluster/some.sh
-stand_in $some '# machine: um
-SIZE=1
-helper() { echo $SIZE; }
-t_helped() { helper; }
-t "one" t_helped
-t_plain() { old; }
-t "two" t_plain
-t_slow() { helper; }
-long "three" t_slow'
-in_tree() { (cd "$tmp/tree" && "$@"); }
-commit() { git add . && git -c user.name=x -c user.email=x commit -qm x; }
-in_tree git init -q
-in_tree commit
-release=$(in_tree git rev-parse HEAD)
-echo "commit_of() { echo $release; }" >>"$tmp/tree/tests/released/versions.sh"
-# selects CASES EDIT [COMMAND]: after this sed script and COMMAND, the quick tier has exactly CASES.
-selects() {
-	cd "$tmp/tree"
-	git checkout -q "$release" $some
-	sed -i "$2" $some
-	"${@:3}"
-	is "$(planned quick | xargs)" "$1" "the quick tier"
-}
-accepts "plan.py: a comment changes no case" selects '' '/^t_plain/i # new'
-accepts "plan.py: an edited case, without the rest of its file" selects t_plain s/old/new/
-accepts "plan.py: ... also once it is committed" selects t_plain s/old/new/ commit
-accepts "plan.py: a new case" selects t_new '$a t_new() { :; }\nt "four" t_new'
-accepts "plan.py: the callers of an edited helper, but no long case" selects t_helped s/echo/printf/
-accepts "plan.py: the users of an edited variable" selects t_helped s/=1/=2/
-accepts "plan.py: a case with another number of nodes" selects t_plain 's/"two" t_plain/& 5/'
-echo "commit_of() { echo 0000000; }" >>"$tmp/tree/tests/released/versions.sh"
-accepts "plan.py: a shallow clone compares with its last commit" selects t_plain s/old/newer/
 
 # --- Mutants of the module -------------------------------------------
 

@@ -77,17 +77,15 @@ on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module; }
 accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
 rejects "steps.sh: it skips one more" 'only 299 scenarios passed' on_module $((may + 1))
 
-# Mock three test cases. Two of them need the module build with fault hooks: t_b because it uses a
-# hook, and t_c because it catches a mutant.
-stand_in tests/module/plan.py '[ "$1" = hooks ] && echo t_c || echo t_a t_b t_c'
+# Mock three test cases, of which t_b uses a fault hook.
+stand_in tests/module/plan.py 'echo t_a t_b t_c'
 stand_in tests/module/host.sh 'for t in "${@:2}"; do
 [ "$t$TEST_FAULTS" = t_b ] && echo "ok - $t: # SKIP a module without fault hooks" || echo "ok - $t"
 done; echo 1..$(($# - 1))'
-builds() { TIER=full "$tmp/tree/tests/steps.sh" cases_sim some/file | sed 's/^ok - //' | paste -sd,; }
+builds() { TIER=full "$tmp/tree/tests/steps.sh" cases_sim some/file "$@" | sed 's/^ok - //' | paste -sd,; }
 accepts "steps.sh: the full tier runs the cases on the production module" builds
-says '^t_a,t_c,with hooks: t_c,with hooks: t_b,1..4$'
-stand_in tests/module/plan.py '[ "$1" = hooks ] || echo t_b'
-accepts "steps.sh: all cases of a file need a hook" builds
+says '^t_a,t_c,with hooks: t_b,1..3$'
+accepts "steps.sh: all the named cases need a hook" builds t_b
 says 'no fault hooks,with hooks: t_b,1..2$'
 
 needed() { tap_count=0 tap_failures=0; . tests/runner/needs.sh; needs "a test" "$@"; }

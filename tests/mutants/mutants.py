@@ -28,7 +28,7 @@ MISTAKE is true if this one is made.  In brackets stands what finds it:
     module TEST                   a test of tests/module/cases, kunit:CASE, upgrade:TEST, fence,
                                   or no-ipv6
     tools TEST                    for tools/: a test of tests/module/cases, or the command line of
-                                  a test that the quick tier runs on the host"""
+                                  a test that runs on the host"""
 
 import dataclasses
 import os

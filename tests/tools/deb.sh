@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # deb.sh - builds the Debian packages, and checks them with lintian. TAP on stdout.
 #
-#   deb.sh [--long]     also build, install, upgrade and remove them in fresh systems
-#                       (deb-bare.sh, deb-system.sh and deb-cluster.sh)
+#   deb.sh [SUITE]      also build, install, upgrade and remove them in fresh systems of Debian's
+#                       bookworm or trixie (deb-bare.sh, deb-system.sh and deb-cluster.sh)
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -14,8 +14,8 @@ is "$rc" 0 "make deb"
 [ "$rc" = 0 ] || exit 1
 run lintian --allow-root --fail-on error,warning build/deb/*.deb
 is "$rc$(cat "$tmp/out")" 0 "lintian is content"
-[ "${1:-}" = --long ] || tap_done
-for suite in bookworm trixie; do tap_include '' tests/tools/deb-bare.sh $suite; done
+[ $# != 0 ] || tap_done
+tap_include '' tests/tools/deb-bare.sh "$1"
 
 # build/packages/old gets the current packages, and build/packages/new the same with a later
 # version. The module is built for the User-mode Linux kernel, which is packaged too.
@@ -40,6 +40,6 @@ run env ARCH=um make -s deb deb-module "KDIR=$KDIR" "VERSION=$version.1"
 is "$rc" 0 "packages with a later version"
 cp build/deb/*.deb build/deb-module/*.deb $packages/new/
 [ $tap_failures = 0 ] || exit 1
-for suite in bookworm trixie; do tap_include '' tests/tools/deb-system.sh $suite; done
-tap_include cluster tests/tools/deb-cluster.sh
+tap_include '' tests/tools/deb-system.sh "$1"
+[ "$1" != bookworm ] || tap_include cluster tests/tools/deb-cluster.sh
 tap_done

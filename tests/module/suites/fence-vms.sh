@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # fence-vms.sh - raftctl lead --fence on three VMs with Debian's kernel. A machine that cannot stop
-# its service must panic before another machine starts it. For check-long. TAP on stdout.
+# its service must panic before another machine starts it. TAP on stdout.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../../tools/lab/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # nginx.sh - tests the failover of Documentation/operate/checklist.rst with faults: nginx on three
-# Debian systems with systemd, as containers in one User-mode Linux guest. For check-long. TAP on
+# Debian systems with systemd, as containers in one User-mode Linux guest. TAP on
 # stdout; see nginx-guest.sh for details. The optional argument is a raft-tools package to install.
 set -eu
 # shellcheck source=tools/lab/lib.sh

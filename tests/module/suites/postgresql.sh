@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # postgresql.sh - follows "PostgreSQL on a shared disk" of Documentation/use/failover-program.rst, with
-# Debian's PostgreSQL and its default settings. For check-long. TAP on stdout.
+# Debian's PostgreSQL and its default settings. TAP on stdout.
 #
 # The packages are only unpacked, because installing them would start a server on the host.
 set -eu

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # prometheus.sh - tests the alerts for raft-etcd, as Documentation/operate/checklist.rst sets them up, with
-# Debian's Prometheus and node exporter, and a real etcd beside them. For check-long. TAP on stdout.
+# Debian's Prometheus and node exporter, and a real etcd beside them. TAP on stdout.
 #
 # The packages are only unpacked, because installing them would start servers on the host.
 set -eu
