@@ -5,7 +5,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # Each week, the job "module" runs the full tier.
+  # Each week, the job "module" runs check-full and check-long, in shards.
   schedule:
     - cron: '17 2 * * 6'
 
@@ -68,7 +68,15 @@ jobs:
       - run: make check
 
   module:
-    name: ${{ github.event_name == 'schedule' && 'make check-full' || 'make check and make check-ci' }}
+    name: ${{ matrix.tests == 'ci' && '.ci/run' || format('check.sh {0}', matrix.tests) }}
+    strategy:
+      fail-fast: false
+      matrix:
+        tests: >-
+          ${{ fromJSON(github.event_name != 'schedule' && '["ci"]' || '[
+          "--full --shard 1/3", "--full --shard 2/3", "--full --shard 3/3",
+          "--long --shard 1/8", "--long --shard 2/8", "--long --shard 3/8", "--long --shard 4/8",
+          "--long --shard 5/8", "--long --shard 6/8", "--long --shard 7/8", "--long --shard 8/8"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     container:
@@ -107,11 +115,11 @@ jobs:
           path: ${{ env.RAFT_CACHE }}
           key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash .ci/run
-        if: github.event_name != 'schedule'
-      - run: CHECK_STRICT=1 make check-full
-        if: github.event_name == 'schedule'
+        if: matrix.tests == 'ci'
+      - run: CHECK_STRICT=1 tests/check.sh ${{ matrix.tests }}
+        if: matrix.tests != 'ci'
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: logs
+          name: logs-${{ strategy.job-index }}
           path: build/check/*.log
