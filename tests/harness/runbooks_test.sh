@@ -25,4 +25,6 @@ rejects "a command without a prompt" 'neither a transcript' edited $reboot 's/# 
 rejects "no final check" 'last step is no check' edited $reboot '/^7\. /,$s/raftctl health/raftctl status/'
 rejects "an endless loop" 'run for ever' edited $reboot 's/# systemctl reboot/# until reboot; do :; done/'
 rejects "no promise to the clients" 'what interruption' edited $reboot '/Interruption:/d'
+rejects "a link to a section that does not exist" "Restore: .Let them join" edited Documentation/runbooks/restore.rst 's/`Let the other machines join/`Let them join/'
+rejects "a shared section that no runbook reaches" "no case follows the runbook .Other" edited Documentation/runbooks/new-group.rst '$a \\nOther\n=====\n\n1. Reboot.'
 tap_done

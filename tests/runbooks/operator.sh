@@ -31,7 +31,8 @@ machines_of() {
 		leader=$(leader_of "${SCOPE[0]}")
 		if [[ $1 == *first ]]; then echo "$leader ${MEMBERS[*]/$leader/}"; else echo "${MEMBERS[*]/$leader/} $leader"; fi
 		;;
-	*) echo "${WHO[$1]:?the case must say which machines are \"$1\"}" ;;
+	'each machine with a new node') echo "${WHO[$1]:-${MEMBERS[*]}}" ;;
+	*) echo "${WHO[$1]?the case must say which machines are \"$1\"}" ;;
 	esac
 }
 
@@ -108,6 +109,15 @@ run_step() {
 	note_time "ENDED[step]"
 	[ -z "$ONLINE" ] || clients_write "$(bystander)"
 	after_step "$step"
+}
+
+# for_each_group FUNCTION: calls FUNCTION once for each group, as if that were the only one.
+for_each_group() {
+	local groups=("${SCOPE[@]}") one SCOPE
+	for one in "${groups[@]}"; do
+		SCOPE=("$one")
+		"$1"
+	done
 }
 
 # Prints a member on which the runbook stops nothing at present.

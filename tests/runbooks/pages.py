@@ -9,7 +9,11 @@ A runbook is a section with a numbered list. Each step begins with "**On MACHINE
 "**On MACHINES, for each group**" or "**Repeat steps A to B**". Its literal block is either a
 transcript, with the prompt "# ", or a file that the step says to "save this as". A step without a
 block is done by hand. Before the steps, a paragraph that begins with "**Interruption:**" says what
-clients can expect, in one of the forms that interruption() reads."""
+clients can expect, in one of the forms that interruption() reads.
+
+The last step may instead be "**Continue with**" or "**For each group, continue with**", and a link
+to another section. It may go on ", with nodeA in place of nodeB". The steps of that section then
+follow, and are numbered on."""
 
 import re
 import shlex
@@ -18,6 +22,8 @@ import textwrap
 from pathlib import Path
 
 ITEM = r"(?m)^(\d+|#)\. +(.*\n(?:(?: .*)?\n)*)"
+LINK = (r"\*\*(?:For each group, c|C)ontinue with\*\* `(.+?)(?: <([\w-]+\.rst)#\S+>)?`_"
+        r"(?:, with (node\d) in place of (node\d))?")
 
 
 def sections(page):
@@ -59,9 +65,11 @@ def actions(text):
         yield ["type_command", condition, command.strip(), *map(pattern, output)]
 
 
-def interruption(section):
-    """The arguments of the function interruption in watch.sh."""
+def interruption(section, count):
+    """The arguments of the function interruption in watch.sh, for a runbook of `count` steps."""
     text = " ".join(section.partition("**Interruption:**")[2].split())
+    # The step before the final check enables them.
+    text = text.replace("after the units are enabled", f"after step {count - 1}")
     if text.startswith("none"):
         return "0"
     if short := re.match(r"up to (\d+) seconds", text):
@@ -71,23 +79,43 @@ def interruption(section):
     raise ValueError("it does not say what interruption to expect")
 
 
-def script(section):
-    functions, calls = [], []
-    for n, (number, text) in enumerate(re.findall(ITEM, section), 1):
+def steps(page, title):
+    """The section and the text of each step, including those of the sections that it links to."""
+    found = re.findall(ITEM, sections(page)[title])
+    for n, (number, text) in enumerate(found, 1):
         if number not in ("#", str(n)):
             raise ValueError(f"step {n} has the number {number}")
+        link = re.match(LINK, " ".join(text.split()))
+        if not link:
+            yield (page.stem, title), text
+        elif n < len(found):
+            raise ValueError(f"step {n} leaves the runbook, but is not its last step")
+        else:
+            for section, step in steps(page.with_name(link[2] or page.name), link[1]):
+                yield section, step.replace(link[4], link[3]) if link[3] else step
+
+
+def script(page, title):
+    functions, calls, linked = [], [], []
+    found = list(steps(page, title))
+    for n, (section, text) in enumerate(found, 1):
         if loop := re.match(rf"\*\*Repeat steps (\d+) (?:to|and) {n - 1}\*\*", text):
             first = int(loop[1]) - 1
             calls[first] = f'for current in "${{ORDER[@]}}"; do\n{calls[first]}'
             calls.append("done")
         elif head := re.match(r"\*\*On (.+?)(, for each group)?\*\*", text):
             functions.append(f"step_{n}() {{ {'; '.join(map(shlex.join, actions(text)))}; }}")
-            calls.append(shlex.join(["run_step", str(n), head[1], "each" if head[2] else "once"]))
+            call = shlex.join(["run_step", str(n), head[1], "each" if head[2] else "once"])
+            (calls if section == (page.stem, title) else linked).append(call)
         else:
             raise ValueError(f"step {n} does not say on which machine it runs")
     if not functions or "raftctl health" not in functions[-1]:
         raise ValueError("the last step is no check")
-    return "\n".join(functions + calls + [f"interruption {interruption(section)}"])
+    own = sections(page)[title]
+    if linked:
+        functions.append(f"linked_steps() {{ {'; '.join(linked)}; }}")
+        calls.append("for_each_group " * ("**For each group, continue" in own) + "linked_steps")
+    return "\n".join(functions + calls + [f"interruption {interruption(own, len(found))}"])
 
 
 def problems(manual, cases):
@@ -95,25 +123,30 @@ def problems(manual, cases):
     for name, body in re.findall(r"(?ms)^(t_\w+)\(\) \{$(.*?)^\}", cases):
         if re.search(rf'(?m)^t ".*" {name}\b', cases):
             followed.update(re.findall(r"(?m)^\tfollow (\S+) '(.+)'$", body))
+    unfollowed = {}
     for page in sorted(manual.rglob("*.rst")):
         # On other pages, a numbered list may also be a ranking or an explanation.
         start = r"(?m)^(\d+|#)\. " + ("" if page.parent.name == "runbooks" else r"+\*\*On ")
-        for title, section in sections(page).items():
-            if not re.search(start, section):
-                continue
-            if (page.stem, title) not in followed:
-                yield f"{page}: no case follows the runbook '{title}'"
-            followed.discard((page.stem, title))
-            try:
-                script(section)
-            except ValueError as error:
-                yield f"{page}: {title}: {error}"
-    yield from (f"{name}.rst has no runbook '{title}'" for name, title in followed)
+        unfollowed |= {(page.stem, title): page for title, section in sections(page).items()
+                       if re.search(start, section)}
+    runbooks = dict(unfollowed)
+    for name, title in sorted(followed):
+        if not (page := runbooks.get((name, title))):
+            yield f"{name}.rst has no runbook '{title}'"
+            continue
+        try:
+            script(page, title)
+            for section, _ in steps(page, title):
+                unfollowed.pop(section, None)
+        except (ValueError, KeyError, OSError) as error:
+            yield f"{page}: {title}: {error}"
+    for (_, title), page in unfollowed.items():
+        yield f"{page}: no case follows the runbook '{title}'"
 
 
 match sys.argv[1:]:
     case ["script", page, title]:
-        print(script(sections(Path(page))[title]))
+        print(script(Path(page), title))
     case ["check", manual, cases]:
         sys.exit("\n".join(problems(Path(manual), Path(cases).read_text())) or None)
     case _:
