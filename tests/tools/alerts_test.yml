@@ -19,14 +19,16 @@ tests:
           - exp_labels: {severity: warning, group: demo, node: 1, peer: 3}
             exp_annotations:
               summary: 'Node 3 of demo is silent: it is off, or cut off, or its disk hangs'
-              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmembersilent'
+              description: 'Check that its machine is up, and run raftctl status demo there.'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/reference/states.html#a-member-is-silent'
       - eval_time: 5m
         alertname: RaftOneFailureLeft
         exp_alerts:
           - exp_labels: {severity: warning, group: demo, node: 1}
             exp_annotations:
               summary: 'If one more voter of demo fails, nothing is committed any more'
-              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftonefailureleft'
+              description: 'Postpone all maintenance. Run raftctl top demo on the leader, and repair the voter that it marks.'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/reference/states.html#one-failure-is-left'
       - {eval_time: 1m, alertname: RaftMemberSilent, exp_alerts: []}
   - name: one member reboots once, and another keeps restarting
     interval: 15s
@@ -51,7 +53,8 @@ tests:
           - exp_labels: {severity: critical, group: demo, node: 3, instance: c}
             exp_annotations:
               summary: 'Node 3 of demo knows no leader: it is cut off, or no majority is up'
-              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftnoleader'
+              description: 'Run raftctl status demo on each machine. Start the stopped nodes. If all run, check the firewall between them.'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/reference/states.html#no-leader'
   - name: a node that lags; the other one is as far as the load lets it be
     interval: 15s
     input_series:
@@ -68,7 +71,8 @@ tests:
           - exp_labels: {severity: warning, group: demo, node: 1, peer: 3}
             exp_annotations:
               summary: 'Node 3 of demo lacks entries that are a minute old: its disk or the network is slow'
-              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftmemberlags'
+              description: 'Watch the column BEHIND of raftctl top demo on the leader. If it does not shrink, check that disk and network.'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/reference/states.html#a-member-lags'
   - name: nobody lags behind a former leader, whose series have ended while Prometheus was down
     interval: 15s
     input_series:
@@ -94,7 +98,8 @@ tests:
           - exp_labels: {severity: warning, group: demo, node: 2}
             exp_annotations:
               summary: 'A write to the log of node 2 of demo took 30s: a leader may step down'
-              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftdiskslow'
+              description: 'Check that disk, and look for other writers on it.'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/reference/states.html#a-disk-is-slow'
   - name: a full log
     interval: 15s
     input_series:
@@ -108,8 +113,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, group: demo, node: 2}
             exp_annotations:
-              summary: 'The log of node 2 of demo is full: raftctl status there names the remedy'
-              runbook_url: 'file:///usr/share/doc/raft-tools/html/operate/alerts.html#raftlogfull'
+              summary: 'The log of node 2 of demo is full'
+              description: 'No data is lost, so delete nothing. Run raftctl status demo there, which names the remedy.'
+              runbook_url: 'file:///usr/share/doc/raft-tools/html/reference/states.html#the-log-is-full'
       - {eval_time: 5m, alertname: RaftLogFills, exp_alerts: []}
   - name: a group that stays stopped, beside a running one of the same name
     interval: 1m
