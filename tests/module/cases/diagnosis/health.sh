@@ -55,6 +55,7 @@ t_health_cluster_limits() {
 	RAFT_ET=8s cluster g 2
 	succeeds_saying 'fewer than three voters' ctl "$leader" health --cluster --json
 	succeeds_saying 'fewer than three voters' ctl $((3 - leader)) health --cluster
+	succeeds_saying 'fewer than three voters' ctl "$leader" health --programs
 	unhealthy $((3 - leader)) $((3 - leader)) 'NO STATUS' --cluster --timeout 5s
 	passes $((3 - leader)) --cluster --timeout "$(grep -oP 'of \K\d+ms' "$TMP/health")"
 }
