@@ -246,7 +246,7 @@ check_result() {
 	on 1 'systemctl start raft-backup@{demo,store,total}'
 	for group in demo store total; do
 		holds "monitor has the newest backup of $group" \
-			cmp "$DISK/root1/var/backups/raft/$group.Tue.backup" "$DISK/root4/home/raft-backup/files/$group.Tue.backup"
+			cmp "$DISK/root1/var/backups/raft/$group.Tue.backup" "$DISK/root4/home/raft-backup/files/$group"-*/"$group.Tue.backup"
 	done
 	holds "node1's key opens no shell" fails on 1 'ssh -i /root/.ssh/raft-backup raft-backup@monitor id'
 	sleep 30
