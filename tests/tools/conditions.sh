@@ -44,7 +44,7 @@ node() {
 names() { sed -nE 's/^\t\t\.name = "(\w+)",$/\1/p' "$top/tools/raftctl/common/conditions.c"; }
 is "$(cut -d'|' -f1 <<<"$CONDITIONS")" "$(names)" "this test has every row of the table"
 is "$(sed -n '/^static int sysfs_emit_faults/,/};/p' "$top/kmod/dev/sysfs.c" | grep -oP '"\K\w+(?=")')" \
-	"$(names | grep -vxE 'log_new|quorum_full')" "sysfs has those that concern the node's storage"
+	"$(echo failed; names | grep -vxE 'log_new|quorum_full')" "sysfs has those that concern the node's storage"
 
 fresh
 node

@@ -132,6 +132,8 @@ int setup_address_parse(const char *text, uint16_t port, struct raft_ioc_member 
 	any_port.port = 0;
 	ret = bind(fd, (struct sockaddr *)&sa, setup_sockaddr(&any_port, &sa));
 	close(fd);
+	if (ret && ctl_unusable_address_tell(m))
+		return CTL_USAGE;
 	return ret ? ctl_usage("--address: %s is not an address of this machine", text) : CTL_OK;
 }
 

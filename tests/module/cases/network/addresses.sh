@@ -92,3 +92,16 @@ signal.pause()'
 	once 10 late
 }
 t "another program has the port of a new member's family, and gives it back" t_taken 4
+
+t_vrf_named() {
+	local reason='has the address 10.77.0.1:7000, but its interface is in a VRF'
+	modprobe -q vrf || lacking um VRF
+	raft_conf g 2
+	ip -n n1 -batch - <<<$'link add red up type vrf table 10\nlink set eth0 master red'
+	refused 1 "$reason" ctl 1 up "$RAFT_DIR/g.conf"
+	! grep renumber "$TMP/err" || fail "the advice is wrong"
+	refused 5 "$reason" ctl 1 up "$RAFT_DIR/g.conf" --wait-address 1s
+	refused 2 "$reason" on_machine 1 'raftctl create g --address 10.77.0.1'
+	refused 1 'not one of this network namespace' ctl 1 up "$RAFT_DIR/g.conf" --node 2
+}
+t "an address in a VRF is refused with that reason" t_vrf_named 1

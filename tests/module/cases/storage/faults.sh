@@ -155,12 +155,15 @@ t "a flush fails behind the leader's writes" t_sync_error
 t_sync_error_alone() {
 	cluster g 1
 	lines before 10 | propose g 1 -q
+	is "$(raft_get g 1 faults)" none "the faults of a healthy node"
 	inject 1 sync
 	# The node also stores its commit index, and that write may hit the fault before the command
 	# does. So either of two errors is correct.
 	! ctl 1 propose -g g during 2>"$TMP/err" || fail "it was acknowledged"
 	grep -qE 'outcome is UNKNOWN|the group has failed here' "$TMP/err" || fail "it said $(cat "$TMP/err")"
 	until_true node_failed 1 || fail "it does not say that its disk failed"
+	is "$(raft_get g 1 faults)" failed "the faults"
+	refused 1 'the group has failed here' raft_log g 1
 	raft_down g 1
 	raft_up g 1
 	raft_wait_leader g 1 >/dev/null

@@ -162,3 +162,36 @@ t_fuse_lock() {
 	! klog_has 'Leaked' || fail "a lock has outlasted its file"
 }
 t "a log on a FUSE file system with its own flock leaves no lock in the kernel" t_fuse_lock 1
+
+# nfs_mount: serves /mnt/texport to this guest's loopback, and mounts it at /mnt/tfs. Filling the
+# kernel's export caches by hand spares the server's package, which would start daemons on the host.
+nfs_mount() {
+	local caches=/proc/net/rpc never=2147483647
+	modprobe -qa nfsd nfsv4 || lacking um NFS
+	mount -t tmpfs -o X-mount.mkdir none /mnt/texport
+	mount -t nfsd -o X-mount.mkdir none /mnt/tnfsd
+	echo '-3 +4' >/mnt/tnfsd/versions
+	echo 10 >/mnt/tnfsd/nfsv4gracetime
+	echo 'tcp 2049' >/mnt/tnfsd/portlist
+	echo 2 >/mnt/tnfsd/threads
+	echo "nfsd 127.0.0.1 $never lab" >$caches/auth.unix.ip/channel
+	# The flags mean fsid=0, no_subtree_check and insecure.
+	echo "lab /mnt/texport $never $((0x2402)) 65534 65534 0" >$caches/nfsd.export/channel
+	echo "lab 1 \x00000000 $never /mnt/texport" >$caches/nfsd.fh/channel
+	mount -i -t nfs4 -o X-mount.mkdir,vers=4.2,addr=127.0.0.1,clientaddr=127.0.0.1 127.0.0.1:/ /mnt/tfs
+}
+
+t_nfs_deleted() {
+	local file
+	nfs_mount
+	trap 'ctl 1 down g || :; umount -l /mnt/tfs; sleep 1; echo 0 >/mnt/tnfsd/threads' EXIT
+	for file in snap.0 log; do
+		mkdir "/mnt/tfs/$file"
+		RAFT_LOG=/mnt/tfs/$file/log cluster g 1 -s 1M "Snapshots=/mnt/tfs/$file/snap"
+		is "$(raft_get g 1 faults)" none "the faults"
+		rm "/mnt/tfs/$file/$file"
+		is "$(raft_get g 1 faults)" log_deleted "the faults without $file"
+		raft_down g 1
+	done
+}
+t "a log or snapshot file that is deleted on NFS is reported as deleted" t_nfs_deleted 1

@@ -198,6 +198,29 @@ t_damage_retention() {
 }
 t "retention gets past a damaged entry that is not in memory" t_damage_retention 1
 
+t_damage_learner() {
+	local i at=()
+	on_machine 1 'raftctl create g --log-size 4M' >"$TMP/token"
+	for i in 2 3; do on_machine $i "raftctl join g 10.77.0.1 <$TMP/token"; done
+	log_of() { echo "$TMP/node$1/lib/g.log"; }
+	for i in 1 2 3; do
+		ctl $i set g Memory=256K
+		at[i]=$(ctl 1 propose -g g "VICTIM-$i")
+		churn 1 30
+	done
+	raft_level g 1 2 3
+	for i in 1 2 3; do
+		spoil_entry $i "VICTIM-$i"
+		refused 1 "entry ${at[i]} cannot be read from the disk of node $i, which keeps running" raft_log g $i
+	done
+	for i in 1 2 3; do refused 1 'cannot read its log' ctl $i backup g "$TMP/backup"; done
+	on_machine 4 "$(grep -o 'raftctl join demo node1 --learner' "$TOP/Documentation/reference/states.rst" |
+		sed 's/demo node1/g 10.77.0.1/') <$TMP/token"
+	ctl 4 backup g "$TMP/backup" --timeout 5m
+	is "$(raft_log g 4 | grep VICTIM | xargs) $(raft_log g 4 | wc -l)" 'VICTIM-1 VICTIM-2 VICTIM-3 93' "the learner's log"
+}
+t "tail names a damaged entry, and a learner collects the entries of three damaged logs" t_damage_learner 4
+
 t_damage_snapshot() {
 	cluster g 1 -s 16M Memory=256K
 	no_scrub 1

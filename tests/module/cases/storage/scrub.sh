@@ -70,6 +70,20 @@ t_scrub_lacks() {
 }
 t "a node that has found its damage at the start raises no second alarm" t_scrub_lacks
 
+t_all_logs_damaged() {
+	local i
+	cluster g 3
+	lines a 20 | propose g "$leader" -q
+	raft_level g 1 2 3
+	for i in 1 2 3; do ctl $i down g --no-transfer; done
+	for i in 1 2 3; do spoil "$RAFT_DIR/g.$i.log" "$(offset_in a-1$i "$RAFT_DIR/g.$i.log")"; done
+	raft_up g 1 2 3
+	sleep 10
+	status_says 1 'SILENT +node 2: .*its log is damaged or lost too'
+	! grep firewall "$TMP/page" || fail "the status blames a firewall"
+}
+t "if all logs are damaged, the status suspects that, and no firewall" t_all_logs_damaged
+
 put_until_snapshot() {
 	ns 1 curl -sf -d '{"key":"eA==","value":"eA=="}' http://127.0.0.1:2379/v3/kv/put >/dev/null
 	at_least 1 snapshot 1
