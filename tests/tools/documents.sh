@@ -17,7 +17,7 @@ is "$rc" 0 "the configuration in raft.conf(5)"
 mapfile -t pages < <(find "$top/Documentation" -name '*.rst' ! -path '*/Documentation/runbooks/*')
 # shellcheck disable=SC2016 # the documents say $(
 sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "${pages[@]}" | grep -E '^ {3,}' |
-	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create)|^ *(raftctl:|NOTE|ansible) ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/; s/$session/1/' |
+	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create)|^ *(raftctl:|NOTE|ansible) ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/; s/$session/1/; s/%i/demo/g' |
 	grep -oE '\braftctl [^&|;>()]*' | sed 's/ *$//' | sort -u >commands
 ( umask 077; ctl genkey >demo.key )
 n=0

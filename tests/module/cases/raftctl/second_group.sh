@@ -26,6 +26,50 @@ t_restore_twice() {
 }
 t "a restore is refused if another old member has restored, but not if one is gone" t_restore_twice
 
+# all_reinstalled [OPTION...]: three machines form a group, take a backup, and lose all their files.
+all_reinstalled() { create "$@"; joins 2; joins 3; backed_up; wipe 1 2 3; }
+
+t_restore_reinstalled() {
+	all_reinstalled
+	restores 2 >"$TMP/token"
+	refused 1 'old member at 10.77.0.2:7000 .* raftctl join' restores 1
+	restored_nothing 1
+	via=10.77.0.2 joins 1
+	has_log 1 old
+	# Rehearsals: under one other name on two members, and under the old name on another machine.
+	on 1 restore trial "$TMP/backup"
+	on 3 restore trial "$TMP/backup"
+	restores 4
+	has_log 4 old
+}
+t "a second restore is refused on reinstalled machines, but a rehearsal is not" t_restore_reinstalled 4
+
+t_restore_reinstalled_port() {
+	via=fd77::1 all_reinstalled --address '[fd77::1]:7100'
+	restores 1 --address '[fd77::1]:7100'
+	refused 1 'old member at .fd77::1.:7100' restores 2 --address fd77::2
+	wipe 1
+	restores 1 --address fd77::1
+	refused 1 'old member at .fd77::1.:7000' restores 2 --address fd77::2
+}
+t "it is also refused over IPv6, whether or not the first restore has kept its port" t_restore_reinstalled_port
+
+t_restore_twice_alert() {
+	local i
+	create
+	backed_up
+	metrics_of() { for i in 1 2 3; do ctl $i metrics; done; }
+	# Machine 1 keeps the original, which has the same name.
+	restores 2 >"$TMP/token"
+	scrape 1
+	restores 3
+	alert_fires 1 RaftRestoredTwice group=g
+	on 3 leave g --force
+	via=10.77.0.2 joins 3
+	alert_ends 1 RaftRestoredTwice
+}
+t "two restores at new addresses raise an alert, until one machine joins the other" t_restore_twice_alert
+
 t_restore_at_once() {
 	local i pids=() winners=()
 	all_left
@@ -119,6 +163,67 @@ t_conf_copied() {
 	has_log 2 kept
 }
 t "a copy of a configuration file gives its node no second log" t_conf_copied 2
+
+# listed N: machines 1 to N start from a file that lists them, and commit a command.
+listed() {
+	local i
+	RAFT_LOG=/var/lib/raft/g.log raft_conf g "$1" -s 1M
+	for ((i = 1; i <= $1; i++)); do on_machine $i "cp $RAFT_DIR/g.conf /etc/raft; raftctl up g"; done
+	ctl 1 propose -g g -q kept
+}
+loses_log() { stop "$1"; rm "$TMP/node$1"/lib/*; }
+
+t_new_log_outdated_list() {
+	listed 1
+	on 1 token g >"$TMP/token"
+	joins 2
+	joins 3
+	loses_log 1
+	pull 1
+	succeeds_saying 'begins no group.*"Lost log"' on 1 up g
+	refused 5 . ctl 1 wait-leader g --timeout 10s
+	stop 1
+	boot 1
+	refused 5 . ctl 1 wait-leader g --timeout 10s
+	mend 1
+	until_true ctl 1 read g
+	has_log 1 kept
+	members_are 1 '1 voter 2 voter 3 voter'
+}
+t "a node that lists only itself begins no second group with a new log, but rejoins" t_new_log_outdated_list
+
+t_new_logs_everywhere() {
+	local i
+	listed 3
+	loses_log 3
+	on 3 up g
+	until_true ctl 3 read g
+	has_log 3 kept
+	for i in 1 2 3; do loses_log $i; done
+	for i in 1 2 3; do on $i up g; done
+	refused 5 'lost too' ctl 1 wait-leader g --timeout 10s
+	stop 1 2 3
+	for i in 1 2 3; do on $i up g --lost-nothing; done
+	has_log 1 ''
+	for i in 1 2 3; do on $i leave g --force; done
+	for i in 1 2 3; do on_machine $i "cp $RAFT_DIR/g.conf /etc/raft; raftctl up g --log /var/lib/raft/g.log"; done
+	has_log 1 ''
+}
+t "new logs on all nodes begin the group again only with --lost-nothing, or after leave" t_new_logs_everywhere
+
+t_new_log_failed_start() {
+	listed 1
+	ctl 1 snapshot g --empty
+	stop 1
+	rm "$TMP/node1/lib/g.log"
+	truncate -s 1M "$TMP/node1/lib/g.log"
+	refused 1 'snapshots of another log' on 1 up g
+	cmp -n 1M "$TMP/node1/lib/g.log" /dev/zero
+	rm "$TMP"/node1/lib/g.snap.?
+	on 1 up g --lost-nothing
+	has_log 1 ''
+}
+t "a failed start leaves the new log blank, and --lost-nothing starts the only node" t_new_log_failed_start 1
 
 t_state_for_one_node() {
 	local i

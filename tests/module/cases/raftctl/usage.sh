@@ -41,7 +41,7 @@ t_boot_old_log() {
 	# The disk fails to mount, and the node starts a new log beneath the mount point.
 	mv "$RAFT_DIR/disk" "$RAFT_DIR/old"
 	refused 1 'is the file system mounted' ctl 1 up --boot --node 1 "$conf"
-	raft_up g 1
+	ctl 1 up --lost-nothing --node 1 "$conf"
 	raft_down g 1
 	mv "$RAFT_DIR/disk" "$RAFT_DIR/new"
 	mv "$RAFT_DIR/old" "$RAFT_DIR/disk"

@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: GPL-2.0
+# corrected-0.11.sed - edits to the tests of 0.11, for the changes that releases.rst lists.
+
+# A new log of a node that has run is formatted at once, and begins a group only with --lost-nothing.
+s|^"\$top/build/raftmklog" --group 1 --node 1 --size 1M "\$tmp/last.log"$|rm "$tmp/disk/boot.log"; &|
+/^t_boot_old_log\(\)/,/^}/s/^\traft_up g 1$/\tctl 1 up --lost-nothing --node 1 "$conf"/
