@@ -40,7 +40,7 @@ condition_holds() {
 	case $1 in
 	'' | 'with backups' | 'with metrics') ;;
 	'with a service') [ "$group" = web ] && is_server "$machine" ;;
-	'without raft-etcd') [ "$group" = web ] ;;
+	'without raft-etcd') [ "$group" != store ] ;;
 	'with raft-etcd') [ "$group" = store ] ;;
 	*) fail "step $step: reading.rst does not explain the condition '$1'" ;;
 	esac

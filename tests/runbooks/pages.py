@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 """pages.py - reads the manual's runbooks.
 
-    pages.py script PAGE TITLE   prints one runbook as calls of the functions in operator.sh
-    pages.py check MANUAL CASES  fails for each runbook that is malformed, or that no case follows
+    pages.py script PAGE TITLE      prints one runbook as calls of the functions in operator.sh
+    pages.py check MANUAL CASES...  fails for each malformed runbook, and each that no case follows
 
 A runbook is a section with a numbered list. Each step begins with "**On MACHINES**",
 "**On MACHINES, for each group**" or "**Repeat steps A to B**". Its literal block is either a
@@ -121,7 +121,7 @@ def script(page, title):
 def problems(manual, cases):
     followed = set()
     for name, body in re.findall(r"(?ms)^(t_\w+)\(\) \{$(.*?)^\}", cases):
-        if re.search(rf'(?m)^t ".*" {name}\b', cases):
+        if re.search(rf"(?m)^t .* {name}\b", cases):
             followed.update(re.findall(r"(?m)^\tfollow (\S+) '(.+)'$", body))
     unfollowed = {}
     for page in sorted(manual.rglob("*.rst")):
@@ -147,7 +147,8 @@ def problems(manual, cases):
 match sys.argv[1:]:
     case ["script", page, title]:
         print(script(Path(page), title))
-    case ["check", manual, cases]:
-        sys.exit("\n".join(problems(Path(manual), Path(cases).read_text())) or None)
+    case ["check", manual, *files]:
+        cases = "".join(Path(file).read_text() for file in files)
+        sys.exit("\n".join(problems(Path(manual), cases)) or None)
     case _:
         sys.exit(__doc__)

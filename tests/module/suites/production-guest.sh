@@ -3,10 +3,10 @@
 # shellcheck disable=SC2034 # lib.sh reads the variables
 # production-guest.sh - the guest of production.sh. Each machine is a container with an overlay on
 # $SYSTEM. Machine 4 is the page's monitor. The bridge's namespace has the mail server and a stranger.
-# machine: um-sim --faults -m 3584 -t 2400
+# machine: um-sim --faults -m 3584 -t 3600
 set -u
 export TMP=/run/t
-LOG=$LAB_OUT/transcript TEST_LIMIT=5000
+LOG=$LAB_OUT/transcript TEST_LIMIT=9000
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
 # shellcheck source=tests/module/shared.sh
@@ -22,7 +22,8 @@ MASKED=(systemd-{sysctl,pstore,random-seed,update-utmp,update-utmp-runlevel,modu
 	sys-kernel-{debug,tracing,config}.mount)
 token='' public_key='' differences=0
 
-remark() { echo "$*" >>"$TMP/remarks"; }
+# shellcheck source=tests/module/suites/production-loss.sh
+. "$TOP/tests/module/suites/production-loss.sh"
 
 # --- The machines ------------------------------------------------------------
 
@@ -135,9 +136,9 @@ machines() {
 # The reader goes on after a difference, so that one run shows them all.
 differs() { remark "DIFFERENT: $*"; echo "DIFFERENT: $*"; differences=$((differences + 1)); }
 
-# type_command I COMMAND [REGEX]: COMMAND must succeed, and its whole output must match REGEX. If
+# check_command I COMMAND [REGEX]: COMMAND must succeed, and its whole output must match REGEX. If
 # REGEX is empty, only apt and systemctl may print anything.
-type_command() {
+check_command() {
 	local output status=0
 	echo "${NAMES[$1]}# $2"
 	output=$(on "$1" "$2" 2>&1 <<<"$token") || status=$?
@@ -167,7 +168,7 @@ heading() { echo "=== $1"; }
 follow_readme() {
 	local i command
 	while read -r -u 3 i command; do
-		type_command "$i" "$command"
+		check_command "$i" "$command"
 		is "$differences" 0 "the failures in the README"
 	done 3< <(example README.md '## On three machines' 2 | sed -nE 's/^node([1-3])# /\1 /p')
 }
@@ -223,17 +224,22 @@ power_cycle() {
 	for i in 1 2 3 4; do switch_on $i; done
 }
 
-check_result() {
-	local i group
+check_nodes() {
+	local i
 	for i in 1 2 3; do holds "node$i is healthy" on $i 'raftctl health --programs --timeout 5m'; done
 	for i in 1 2 3 4; do holds "no unit of machine $i has failed" prints '' on $i 'systemctl --failed --no-legend'; done
 	holds "demo has its retention limit" prints 33554432 on 2 'raftctl show demo retain_bytes'
 	holds "app may write" on 1 "runuser -u app -- sh -c 'echo late >/dev/raft-demo/log'"
 	holds "nobody else may" fails on 1 "runuser -u nobody -- sh -c 'echo late >/dev/raft-demo/log'"
 	holds "the floating address answers" stranger curl -sfo /dev/null -m 5 http://192.0.2.10/
+	is_closed
+}
+
+check_result() {
+	local i group
+	check_nodes
 	holds "raft-etcd has the key" prints bar on 2 'runuser -u app -- etcdctl get foo --print-value-only'
 	holds "the counter has its total" prints 6 on 3 'raftctl propose -g total --result 1'
-	is_closed
 	for i in start reload restart; do
 		on 2 "systemctl $i nftables; sleep 2"
 		holds "the rules survive a $i of nftables.service" fails hears_stranger 2
@@ -242,7 +248,7 @@ check_result() {
 	holds "the stranger is heard without the rules" hears_stranger 2
 
 	# Waiting for the night would take too long, because the floating address's check runs every second.
-	for i in demo store total; do holds "the timer of $i is set" on 1 "systemctl -q is-active raft-backup@$i.timer"; done
+	for i in demo web store total; do holds "the timer of $i is set" on 1 "systemctl -q is-active raft-backup@$i.timer"; done
 	on 1 'systemctl start raft-backup@{demo,store,total}'
 	for group in demo store total; do
 		holds "monitor has the newest backup of $group" \
@@ -258,23 +264,44 @@ check_result() {
 	sleep 50
 	holds "the failed copy raises an alert" prints RaftBackupFailed alerts firing
 	holds "the silent machine is about to raise one" grep -w MachineDown <(alerts pending)
+	on 4 'systemctl start ssh'
+	on 3 'systemctl start prometheus-node-exporter'
+}
+
+# read_sections TITLES: follows the sections of the page whose titles match.
+read_sections() {
+	local script
+	script=$("$TOP/tests/module/suites/production_page.py" "$PAGE" "$1")
+	eval "$script"
 }
 
 t_production() {
-	local script
-	script=$("$TOP/tests/module/suites/production_page.py" "$PAGE")
 	machines
 	trap switch_off EXIT
 	follow_readme
-	eval "$script"
+	read_sections '(?!Remove the group demo).*'
 	holds "the rehearsal's alert came by mail" grep -q RaftMemberSilent "$TMP/mail"
+	holds "the mail gives the first step" grep -q 'run raftctl status demo there' "$TMP/mail"
 	power_cycle
 	check_result
+
+	secure_store
+	check_copies
+	lose_all_nodes
+	prepare_restore
+	follow all-new 'Restore the groups'
+	prepare_protection
+	follow all-new 'Protect the new machines'
+	check_new_machines
+
+	read_sections 'Remove the group demo'
+	sleep 60
+	holds "no alert follows the removal" prints '' eval 'alerts firing; alerts pending'
 	is $differences 0 "the differences from the page"
 }
 
 if [ "${1:-}" = inside ]; then inside "$2"; fi
 # The page shows the name of a Tuesday's backup.
 date -s 'next Tuesday 10:00' >/dev/null
-t '"Before production" works as printed, and its result survives a reboot' t_production 4
+t '"Before production" works as printed, and its result survives a reboot and the loss of all nodes' t_production 4
 tests_done

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # production.sh - follows Documentation/operate/checklist.rst as printed, on four Debian systems
-# with systemd, as containers in one User-mode Linux guest. TAP on stdout.
+# with systemd, as containers in one User-mode Linux guest. It then loses the three nodes, and follows
+# Documentation/runbooks/all-new.rst. TAP on stdout.
 # build/production/transcript then has each command with its output.
 set -eu
 # shellcheck source=tools/lab/lib.sh

@@ -1,6 +1,9 @@
 #!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0
-"""production_page.py PAGE - prints "Before production" as calls for production-guest.sh.
+"""production_page.py PAGE TITLES [MACHINE STEPS] - prints calls for production-guest.sh.
+
+They follow those sections of "Before production" whose titles match the regular expression TITLES.
+With MACHINE, they are only that machine's commands and files that contain a match of STEPS.
 
 Each literal block is a transcript, or a file of which its paragraph says "On MACHINES, save this
 as" or "On MACHINES, append this to". Any other indented text is an error, so none is skipped."""
@@ -44,7 +47,7 @@ def transcript(block: str) -> Iterator[list[str]]:
         for machine, (command, *output) in itertools.product(MACHINES[prompt], commands):
             if pause := re.search(r"  # after (\d+) seconds$", command):
                 yield ["sleep", pause[1]]
-            yield ["type_command", machine, command, "".join(map(pattern, output))]
+            yield ["check_command", machine, command, "".join(map(pattern, output))]
 
 
 def calls(page: str) -> Iterator[list[str]]:
@@ -69,12 +72,29 @@ def calls(page: str) -> Iterator[list[str]]:
             sys.exit(f"this block is neither a transcript nor a file:\n{block}")
 
 
+def chosen(page: str, titles: str, machine: str = "", steps: str = "") -> Iterator[list[str]]:
+    """See above."""
+    title, pause = "", []
+    for call in calls(page):
+        title = call[1] if call[0] == "heading" else title
+        if call[0] == "sleep":
+            pause = [call]
+            continue
+        step = call[3 if call[0] == "write_file" else 2] if len(call) > 2 else ""
+        if re.fullmatch(titles, title) and machine in ("", call[1]) and re.search(steps, step):
+            yield from [*pause, call]
+        pause = []
+
+
 def main() -> None:
     """See above."""
     page = Path(sys.argv[1]).read_text(encoding="utf-8")
     if hidden := re.search(r"\n\n {1,3}\S.*|\n\S.*\n {4}.*|\t.*", page):
         sys.exit(f"a block needs an empty line before it, and an indent of four spaces:{hidden[0]}")
-    print("\n".join(map(shlex.join, calls(page))))
+    script = "\n".join(map(shlex.join, chosen(page, *sys.argv[2:])))
+    if not script:
+        sys.exit(f"nothing on the page matches {sys.argv[2:]}")
+    print(script)
 
 
 main()
