@@ -179,7 +179,7 @@ rejects "alone: the first one runs on" 'token 7 ran on node 1 for 2 ms' alone
 # --- Which machine runs a case ---------------------------------------------------
 
 planned() { local machine; for machine in sim real vm; do tests/module/plan.py own $machine; done | xargs -n 1 | sort; }
-declared() { grep -hoP '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/* | sort; }
+declared() { grep -hoP '^(\w+=.* )?(t|realtime) .*" \Kt_\w+' tests/module/cases/*/* | sort; }
 accepts "plan.py: each case but the long ones has one machine" diff <(planned) <(declared)
 accepts "mutants.py: each mutant of the programs fits their sources" tests/mutants/mutants.py check
 rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
