@@ -195,6 +195,23 @@ static void raft_net_peer_test_frag_buffers(struct kunit *test)
 	raft_frag_pool_exit(pool);
 }
 
+/* The leader of the largest group finds a buffer for each peer at once, also after a pause. */
+static void raft_frag_pool_test_large_group(struct kunit *test)
+{
+	struct raft_net_peers *rs = new_table_with_pool(test);
+	struct raft_frag_pool *pool = rs->pool;
+	u32 i, spare = 0;
+
+	raft_net_peer_configure(rs, members(test, 1, RAFT_MAX_NODES));
+	/* A smaller group on the same port takes no buffer away. */
+	raft_net_peer_configure(rs, members(test, 1, 3));
+	flush_work(&pool->work);
+	for (i = 0; i < ARRAY_SIZE(pool->spare); i++)
+		spare += !!pool->spare[i];
+	KUNIT_EXPECT_EQ(test, spare, RAFT_MAX_NODES - 1);
+	raft_frag_pool_exit(pool);
+}
+
 /* The pool resets each buffer that it hands out, and frees surplus buffers that are returned. */
 static void raft_frag_pool_test_reuse(struct kunit *test)
 {
@@ -322,6 +339,7 @@ static struct kunit_case raft_net_peer_cases[] = {
 	KUNIT_CASE(raft_net_peer_test_nonmembers),
 	KUNIT_CASE(raft_net_peer_test_full),
 	KUNIT_CASE(raft_net_peer_test_frag_buffers),
+	KUNIT_CASE(raft_frag_pool_test_large_group),
 	KUNIT_CASE(raft_frag_pool_test_reuse),
 	KUNIT_CASE(raft_net_peer_test_idle_buffers),
 	KUNIT_CASE(raft_net_peer_test_commit_notify),
