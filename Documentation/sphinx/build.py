@@ -44,7 +44,6 @@ def add_navigation(source: Path) -> None:
         if title == "Reference":
             pages += sorted(f"man/{page.stem}" for page in source.glob("man/*.rst"))
         append(index, toctree(pages, f":caption: {title}"))
-    append(source / "performance.rst", toctree(["performance/*"]))
 
 
 def add_man_pages(source: Path) -> None:
