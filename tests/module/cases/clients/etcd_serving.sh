@@ -264,3 +264,26 @@ t_etcd_rolling_restart() {
 	done
 }
 t "raft-etcd: in a rolling restart, a daemon that cannot catch up sends writers on" t_etcd_rolling_restart
+
+# entries_of_put KIB: prints how many log entries a put of that size takes.
+entries_of_put() {
+	local before
+	before=$(raft_get g "$leader" last)
+	printf '{"key":"load","value":"%0*d"}' $(($1 * 4096 / 12 * 4)) 0 >"$TMP/put"
+	page "$leader" v3/kv/put -f -o "$TMP/page" -d "@$TMP/put"
+	echo $(($(raft_get g "$leader" last) - before))
+}
+
+t_etcd_unsplit() {
+	on_own_disks 17M
+	is "$(entries_of_put 512)" 1 "the entries for 512 KiB"
+	is "$(entries_of_put 600)" 5 "the entries for 600 KiB"
+}
+t "raft-etcd: a large log takes a value of 512 KiB in one entry" t_etcd_unsplit
+
+t_etcd_split() {
+	on_own_disks 8M
+	is "$(entries_of_put 256)" 1 "the entries for 256 KiB"
+	is "$(entries_of_put 300)" 3 "the entries for 300 KiB"
+}
+t "raft-etcd: a small log takes a value of 300 KiB in parts" t_etcd_split
