@@ -80,7 +80,7 @@ static void take_held(struct raft_batch *batch, bool in_flight, struct list_head
  */
 u64 raft_requests_deadline(struct raft_requests *rq)
 {
-	u64 deadline = min3(rq->batch.until, rq->read_batch.until, rq->writes.deadline);
+	u64 deadline = min3(rq->batch.hold.until, rq->read_batch.hold.until, rq->writes.deadline);
 
 	return raft_turn_is_contended(rq) ? min(deadline, raft_propose_deadline(rq)) : deadline;
 }
@@ -146,7 +146,7 @@ bool raft_requests_answer(struct raft_requests *rq)
 	list_for_each_entry_safe(w, next, &rq->decided, node) {
 		admin |= w->kind == RAFT_WAITER_ADMIN;
 		if (w->batchable)
-			raft_batch_answered(raft_batch_of(rq, w), w, now);
+			raft_hold_answered(&raft_batch_of(rq, w)->hold, w->taken_at, now);
 		list_del_init(&w->node);
 		raft_waiter_answer(w, w->result);
 	}

@@ -77,7 +77,36 @@ static void wal_case_run(struct kunit *test)
 	c->run(test->priv);
 }
 
+/* Submit a train of @n messages of @bytes each.  Return how many the worker would wait for. */
+static u32 train_of(struct raft_wal_train *train, u32 n, u64 bytes, bool is_idle)
+{
+	/* The last train is over, and this one has two seconds. */
+	train->until = 1;
+	train->write_ns = 4 * NSEC_PER_SEC;
+	train->expected = 0;
+	while (n--)
+		raft_wal_train_add(train, bytes, is_idle);
+	return train->expected;
+}
+
+/* Only an idle log waits for a train, and only after two trains of large, but short messages. */
+static void raft_wal_test_train(struct kunit *test)
+{
+	struct raft_wal_train train = { };
+
+	KUNIT_EXPECT_EQ(test, train_of(&train, 4, 30000, true), 0);
+	KUNIT_EXPECT_EQ(test, train_of(&train, 3, 30000, true), 0);
+	KUNIT_EXPECT_EQ(test, train_of(&train, 4, 30000, true), 3);
+	KUNIT_EXPECT_EQ(test, train_of(&train, 4, 30000, false), 0);
+	KUNIT_EXPECT_EQ(test, train_of(&train, 4, 1000, true), 0);
+	KUNIT_EXPECT_EQ(test, train_of(&train, 4, RAFT_MSG_SHORT + 1, true), 0);
+	/* When the trains end, one message waits in vain. */
+	KUNIT_EXPECT_EQ(test, train_of(&train, 1, 30000, true), 3);
+	KUNIT_EXPECT_EQ(test, train_of(&train, 1, 30000, true), 1);
+}
+
 static struct kunit_case wal_test_cases[] = {
+	KUNIT_CASE(raft_wal_test_train),
 	KUNIT_CASE_PARAM(wal_case_run, raft_wal_gen_params),
 	{}
 };

@@ -157,6 +157,7 @@ int main(void)
 	test_barriers();
 	test_storage();
 	test_batches();
+	test_hold();
 	test_owner();
 	return tap_done();
 }
