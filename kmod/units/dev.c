@@ -10,6 +10,7 @@
 #include "dev/group_device.c"
 #include "dev/ioctl.c"
 #include "dev/ioctl_admin.c"
+#include "dev/ioctl_compare.c"
 #include "dev/ioctl_fence.c"
 #include "dev/ioctl_fit.c"
 #include "dev/ioctl_gate.c"

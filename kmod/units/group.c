@@ -4,6 +4,7 @@
  */
 #include "group/alarm.c"
 #include "group/boot.c"
+#include "group/compare.c"
 #include "group/disk_health.c"
 #include "group/disk_slow.c"
 #include "group/evict.c"

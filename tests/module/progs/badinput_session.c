@@ -97,6 +97,26 @@ static void progress_cases(int dev, uint64_t command)
 	PROGRESS(-ETIMEDOUT, "of a new state machine", .index = command);
 }
 
+static int compare(int dev, struct raft_ioc_compare c)
+{
+	c.size = sizeof(c);
+	return do_ioctl(dev, RAFT_IOC_COMPARE, &c);
+}
+
+#define COMPARE(dev, want, why, ...) \
+	expect(compare(dev, (struct raft_ioc_compare){ __VA_ARGS__ }), want, "COMPARE " why)
+
+static void compare_cases(int dev, int read_only)
+{
+	COMPARE(dev, -EINVAL, "with an unknown flag", .word = { 1 }, .flags = 0x10);
+	COMPARE(dev, -EINVAL, "with another status", .word = { 1 }, .verdict = RAFT_STATUS_FULL);
+	COMPARE(dev, -EINVAL, "with a reserved field", .word = { 1 }, .reserved = 1);
+	COMPARE(dev, -EINVAL, "with a first word of 0", .word = { 0, 1 });
+	COMPARE(dev, -EINVAL, "with too large a word", .word = { 1, [6] = RAFT_NOTE_MAX + 1 });
+	COMPARE(read_only, -EBADF, "on a file for reading", .word = { 1 });
+	COMPARE(dev, 0, "with the largest word", .word = { RAFT_NOTE_MAX });
+}
+
 void test_session(void)
 {
 	struct raft_ioc_session s = { .size = sizeof(s) };
@@ -107,6 +127,7 @@ void test_session(void)
 	uint64_t first;
 
 	propose_cases(dev);
+	compare_cases(dev, ro);
 	expect(do_ioctl(ro, RAFT_IOC_SESSION, &s), -EBADF,
 	       "SESSION on a file opened for reading");
 	s.flags = 1;
