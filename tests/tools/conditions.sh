@@ -22,7 +22,10 @@ log_damaged|state LOG_DAMAGED|LOG DAMAGED|WARNING +the log is damaged|--strict
 log_deleted|state LOG_DELETED|LOG DELETED|WARNING +the log file was deleted|--strict
 log_moved|state LOG_MOVED|LOG MOVED|LOG MOVED|--strict
 quorum_full|state QUORUM_FULL|FULL|FULL +commands wait|
-log_repaired|state LOG_REPAIRED|REPAIRED|WARNING +this node has repaired|never'
+replica_outvoted|state OUTVOTED|OUTVOTED|OUTVOTED|
+replica_drifted|state DRIFTED|DRIFTED|DRIFTED|--strict
+log_repaired|state LOG_REPAIRED|REPAIRED|WARNING +this node has repaired|never
+replica_disagrees|state DISAGREES|DISAGREES|DISAGREES|never'
 
 flag() { sed -nE "s/^#define RAFT_$1\\s+(0x[0-9a-f]+).*/\\1/p" "$top/uapi/linux/raft.h"; }
 
@@ -44,7 +47,7 @@ node() {
 names() { sed -nE 's/^\t\t\.name = "(\w+)",$/\1/p' "$top/tools/raftctl/common/conditions.c"; }
 is "$(cut -d'|' -f1 <<<"$CONDITIONS")" "$(names)" "this test has every row of the table"
 is "$(sed -n '/^static int sysfs_emit_faults/,/};/p' "$top/kmod/dev/sysfs.c" | grep -oP '"\K\w+(?=")')" \
-	"$(echo failed; names | grep -vxE 'log_new|quorum_full')" "sysfs has those that concern the node's storage"
+	"$(echo failed; names | grep -vxE 'log_new|quorum_full|replica_disagrees')" "sysfs has the faults of the node's storage and replica"
 
 fresh
 node
