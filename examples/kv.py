@@ -44,6 +44,10 @@ class Store:
     def load(self, source: BinaryIO) -> None:
         self.values = json.load(source)
 
+    def digest(self) -> bytes:
+        """Describes the state, so that the library can compare it with the other replicas."""
+        return json.dumps(self.values, sort_keys=True).encode()
+
 
 async def answer(node: raftko.Node, store: Store, request: bytes) -> bytes:
     verb, *args = request.split(b" ", 3)
@@ -76,7 +80,7 @@ async def main(path: str, group: str | None = None) -> None:
                 await writer.drain()
 
     store = Store()
-    async with raftko.Node(store, "kv", group) as node:
+    async with raftko.Node(store, "kv", group, digest=Store.digest) as node:
         await asyncio.start_unix_server(serve, path)
         await node.wait_closed()
 

@@ -40,6 +40,13 @@ static int load(void *state, FILE *in)
 	return fscanf(in, "%llu", (unsigned long long *)state) == 1 ? 0 : -EBADMSG;
 }
 
+/* The library compares this hash with the other replicas.  A single number is its own hash. */
+static int digest(void *state, uint64_t *value)
+{
+	*value = *(unsigned long long *)state;
+	return 0;
+}
+
 /* This needs no fsync(): after a crash, the log has the commands that the file lacks. */
 static int commit(void *state, const struct raftko_position *position)
 {
@@ -76,7 +83,7 @@ int main(int argc, char **argv)
 {
 	const struct raftko_machine machine = {
 		sizeof(machine), "tickets", apply, save, load,
-		.commit = commit, .lock_file = argv[1],
+		.commit = commit, .lock_file = argv[1], .digest = digest,
 	};
 	struct pollfd events[] = { { STDIN_FILENO, POLLIN, 0 }, { -1, POLLIN, 0 } };
 	unsigned long long last = 0;

@@ -27,6 +27,14 @@ def test_the_tests_of_the_tutorial_pass():
         exec(server + test, {"__name__": "tutorial"})
 
 
+def test_the_digest_of_the_tutorial_agrees_with_a_twin():
+    page = (HERE / "state-machine.rst").read_text()
+    server, digest, test = (blocks(page[page.index(f"\n{title}\n"):])[0] for title in (
+        "A server in Python", "Compare the replicas", "Test it without the module"))
+    assert "twin=" in test
+    exec(server + digest + test.replace("twin=", "digest=digest, twin="), {"__name__": "tutorial"})
+
+
 def test_the_recipes_quote_the_examples():
     def words(code):
         return " ".join(code.split())

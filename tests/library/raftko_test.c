@@ -158,6 +158,7 @@ int main(void)
 	test_storage();
 	test_batches();
 	test_hold();
+	test_drift();
 	test_owner();
 	return tap_done();
 }

@@ -15,7 +15,7 @@ def _check(error: int, action: str) -> None:
 
 
 class TestGroup:
-    """Nodes 1 to n on one log.  Node 1 leads at first.  All replicas must give the same results.
+    """Nodes 1 to n on one log.  Node 1 leads at first.  Results and digests must be equal.
 
         group = raftko.TestGroup(3)
         async with raftko.Node(Store(), "store", group.node(1)) as node: ...
