@@ -21,9 +21,17 @@ ctypes.CDLL(f"{os.environ['RAFT_TOOLS']}/libraftko.so.0")
 sys.path += [f"{TOP}/tools/libraftko/python", f"{TOP}/examples"]
 notes = importlib.import_module("notes")
 notes.SCHEMA = notes.SCHEMA.replace("text TEXT NOT NULL", "text TEXT NOT NULL, stamp TEXT UNIQUE")
-notes.WRITES["/add"] = ("INSERT INTO notes(text, stamp) VALUES(:text, stamp()); "
-                        "SELECT id, stamp FROM notes WHERE id = last_insert_rowid()")
-notes.READS["/list"] = notes.READS["/list"].replace("id, text", "id, text, stamp")
+
+
+def add(db, form):
+    db.execute("INSERT INTO notes(text, stamp) VALUES(?, stamp())", [form["text"]])
+    return db.execute("SELECT id, stamp FROM notes WHERE id = last_insert_rowid()").fetchall()
+
+
+notes.WRITES["/add"] = add
+notes.READS["/list"] = lambda db, form: db.execute(
+    "SELECT id, text, stamp FROM notes WHERE id > ? ORDER BY id LIMIT 1000",
+    [form["after"]]).fetchall()
 
 
 def uses_session(key):

@@ -15,7 +15,6 @@ import threading
 import time
 import zipfile
 from pathlib import Path
-from unittest import mock
 
 import notes
 import raftko
@@ -234,7 +233,6 @@ def test_the_notes_example_over_http():
         client = http.client.HTTPConnection("127.0.0.1", port)
         database = notes.Database(Path("notes"), raftko.TestGroup(1).node(1))
         in_child(child)
-    assert "RETURNING" not in str(notes.WRITES), "it needs SQLite 3.35"
 
 
 def test_the_notes_example():
@@ -264,18 +262,6 @@ def test_the_notes_example():
             assert not expected or node.propose(b"a\0/add?text=x") == b"200 [[1]]"
             assert json.loads(two.read("/list?after=0")[4:]) == [[1, "x"], [2, "\0\xe9"]]
         assert keys == expected
-
-
-def test_a_new_table_of_the_notes_example_survives_an_older_snapshot():
-    group = raftko.TestGroup(1)
-    with notes.Database(Path("old"), group.node(1)).node as node:
-        node.propose(b"a\0/add?text=x")
-        node.snapshot()
-    with mock.patch.object(notes, "SCHEMA", notes.SCHEMA + "CREATE TABLE IF NOT EXISTS tags(t);"):
-        new = notes.Database(Path("new"), group.node(1))
-        with new.node:
-            assert new.read("/list?after=0") == b'200 [[1, "x"]]'
-    assert not new.db.execute("SELECT * FROM tags").fetchall()
 
 
 main(globals())

@@ -1,14 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""notes_test.py - examples/notes.py with a real schema: equal replicas, which no client stops."""
+"""notes_test.py - examples/notes.py has equal replicas, which no client stops.
+
+disk_test.py tests its snapshots and HTTP, and tests/released/notes_test.py its earlier versions."""
 
 import contextlib
-import hashlib
-import io
-import itertools
 import json
 import sqlite3
-import time
 from pathlib import Path
 from unittest import mock
 
@@ -16,199 +14,137 @@ import notes
 import raftko
 from harness import main, raises
 
-KEYS = map(str, itertools.count())
 
-
-@contextlib.contextmanager
-def program(schema="", **writes):
-    with mock.patch.object(notes, "SCHEMA", notes.SCHEMA + schema), \
-            mock.patch.dict(notes.WRITES, {f"/{name}": sql for name, sql in writes.items()}):
-        yield
-
-
-def rows(folder, sql="SELECT * FROM t"):
-    with contextlib.closing(sqlite3.connect(f"{folder}/notes.db")) as db:
-        return db.execute(sql).fetchall()
+def sql(folder, statement):
+    with contextlib.closing(sqlite3.connect(f"{folder}/notes.db")) as db, db:
+        return db.execute(statement).fetchall()
 
 
 def catch_up(group, node=2):
-    with notes.Database(Path(str(node)), group.node(node)).node as replica:
-        replica.barrier()
-    return rows(node)
+    database = notes.Database(Path(str(node)), group.node(node))
+    with database.node:
+        return json.loads(database.read("/list?after=0")[4:])
 
 
 @contextlib.contextmanager
-def service(schema="", **writes):
-    """Yields a function that writes on node 1.  In the end, a late replica must be equal."""
-    def post(url, key=None):
-        status, body = database.write(key or next(KEYS), url, b"").split(b" ", 1)
-        return int(status), json.loads(body)
-
-    with program(schema, **writes):
-        group = raftko.TestGroup(3)
-        database = notes.Database(Path("1"), group.node(1))
-        post.group, post.node = group, database.node
-        with database.node:
-            yield post
-        with mock.patch.object(time, "time", lambda: 0):
-            assert catch_up(group) == rows(1)
+def service():
+    """Yields node 1.  In the end, a late replica must have given the same results and digests."""
+    group = raftko.TestGroup(3)
+    database = notes.Database(Path("1"), group.node(1))
+    database.group = group
+    with database.node:
+        yield database
+    catch_up(group)
 
 
-def test_a_rollback_undoes_only_its_own_write():
-    with service("CREATE TABLE IF NOT EXISTS t(v UNIQUE ON CONFLICT ROLLBACK);",
-                 put="INSERT INTO t VALUES(:v)") as post:
-        assert [post(f"/put?v={v}")[0] for v in "abac"] == [200, 200, 400, 200]
-    assert rows(2) == [("a",), ("b",), ("c",)]
+def test_a_key_gets_its_first_answer():
+    with service() as one:
+        for _ in 1, 2:
+            assert one.write("k", "/add", b"text=x") == b"200 [[1]]"
+            assert one.write("l", "/delete", b"id=1") == b'200 [["x"]]'
+        assert one.write("k", "/add", b"text=y").startswith(b"422")
+        assert one.write("m", "/add", b"text=z") == b"200 [[2]]"
 
 
-def test_a_deferred_key_refuses_only_its_own_write():
-    with service("""PRAGMA foreign_keys = ON;
-                    CREATE TABLE IF NOT EXISTS t(v REFERENCES notes
-                                                 DEFERRABLE INITIALLY DEFERRED);""",
-                 put="INSERT INTO t VALUES(:v)",
-                 both="INSERT INTO t VALUES(1); INSERT INTO notes(text) VALUES('; ')") as post:
-        assert post("/put?v=1")[0] == 400 and post("/both")[0] == 200
-    assert rows(2) == [(1,)]
-
-
-def test_a_refused_write_leaves_nothing():
-    with service("CREATE TABLE IF NOT EXISTS t(v CHECK (v != 'bad'));",
-                 pay="INSERT INTO t VALUES('first');\nINSERT INTO t VALUES(:v);") as post:
-        assert post("/pay?v=bad", "k") == post("/pay?v=bad", "k") and post("/pay")[0] == 400
-        assert rows(1) == [] and post("/pay?v=good")[0] == 200 and post("/pay?v=x", "k")[0] == 422
+def test_old_keys_are_dropped():
+    with mock.patch.object(notes, "KEYS_KEPT", 2), service() as one:
+        for key in "abca":
+            one.write(key, "/add", b"text=x")
+    assert sql(2, "SELECT key FROM answers ORDER BY n") == [("c",), ("a",)]
 
 
 def test_no_value_stops_a_replica():
-    with service("""CREATE TABLE IF NOT EXISTS t(v); CREATE INDEX IF NOT EXISTS day ON t(date(v));
-                    CREATE VIRTUAL TABLE IF NOT EXISTS words USING fts5(w);""",
-                 put="INSERT INTO t VALUES(:v)", doc="INSERT INTO t VALUES(json(:v))",
-                 abs="SELECT abs(0 + :v)",
-                 blob="SELECT length(zeroblob(:v)), length(randomblob(:v))",
-                 find="SELECT * FROM words(:v)", bytes="SELECT x'ff', CAST(x'ff' AS TEXT)",
-                 at="INSERT INTO notes VALUES(:v, '')") as post:
-        for url in ("/doc?v=[1,", f"/abs?v={-2**63}", "/blob?v=2000000000", "/blob?v=x",
-                    "/put?v=NOW", "/put?v=now%00", "/find?v=other:x", '/find?v="',
-                    f"/at?v={2**63 - 1}", "/at?v=x"):
-            assert post(url)[0] == 400, url
-        assert post("/bytes") == (200, [["ff", "\ufffd"]]) and post(f"/at?v={2**62}")[0] == 200
-        for url in "/doc?v=[1]", "/put?v=2027-01-05", "/blob?v=5", "/find?v=x", "/add?text=now":
-            assert post(url)[0] == 200, url
+    with service() as one:
+        assert one.write("a", "/add", b"other=1").startswith(b"400")
+        assert one.write("b", "/delete", b"").startswith(b"400")
+        assert one.read("/list")[:3] == one.read("/add?text=x")[:3] == b"400"
+        values = b"", b"x", b"%00", b"\xff%ff%ed%a0%80", b"1e999", b"9" * 30, b"'; --"
+        for n, value in enumerate(values):
+            assert one.write(f"add{n}", "/add", b"text=" + value).startswith(b"200")
+            assert one.write(f"delete{n}", "/delete", b"id=" + value) == b"200 []"
+        for command in b"\xff", b"\0", b"k\0?\0known=", b"l\0/list?after=0":
+            assert one.node.propose(command).startswith(b"4")
+
+
+def test_a_refused_write_leaves_nothing():
+    def twice(db, form):
+        notes.add(db, {"text": "first"})
+        return notes.add(db, form)
+
+    with mock.patch.dict(notes.WRITES, {"/twice": twice}), service() as one:
+        assert one.write("k", "/twice", b"").startswith(b"400")
+        assert one.write("l", "/twice", b"text=second") == b"200 [[2]]"
+
+
+def test_a_read_is_one_transaction():
+    def around_a_write(db, form):
+        before = notes.list_after(db, form)
+        one.write("k", "/add", b"text=x")
+        return [before, notes.list_after(db, form)]
+
+    with mock.patch.dict(notes.READS, {"/around": around_a_write}), service() as one:
+        assert one.read("/around?after=0") == b"200 [[], []]"
+        assert one.read("/list?after=0") == b'200 [[1, "x"]]'
 
 
 def test_a_full_disk_stops_the_replica_instead_of_refusing_the_write():
     group = raftko.TestGroup(1)
-    with program("PRAGMA max_page_count = 12;"), raises(OSError, "disk is full"):
+    with mock.patch.object(notes, "SCHEMA", notes.SCHEMA + "PRAGMA max_page_count = 12;"), \
+            raises(OSError, "disk is full"):
         database = notes.Database(Path("1"), group.node(1))
         with database.node:
             database.write("k", "/add", b"text=" + b"x" * 90000)
-    with notes.Database(Path("1"), group.node(1)).node as node:
-        node.barrier()
-    assert rows(1, "SELECT length(text) FROM notes") == [(90000,)]
+    assert catch_up(group, 1) == [[1, "x" * 90000]]
 
 
-def test_the_time_and_random_numbers_are_equal():
-    with service("CREATE TABLE IF NOT EXISTS t(at DEFAULT CURRENT_TIMESTAMP, n DEFAULT (random()), "
-                 "id DEFAULT (hex(randomblob(16))), due DEFAULT (date(CURRENT_DATE, '+1 day')));",
-                 put="INSERT INTO t DEFAULT VALUES", bare="SELECT date()",
-                 zone="SELECT datetime(0, :v)", count="SELECT total_changes()") as post:
-        with mock.patch.object(time, "time", lambda: 86400 * 365 + 61):
-            assert post("/put", "k") == post("/put") == (200, [])
-        assert post("/put", "k") == (200, []) and post.node.propose(b"old\0/put?") == b"200 []"
-        for url in "/bare", "/zone?v=localtime", "/count":
-            assert "would differ between the replicas" in post(url)[1], url
-    one, two, _ = rows(2)
-    assert one[::3] == ("1971-01-01 00:01:01", "1971-01-02")
-    assert one[1] != two[1] and one[2] != two[2]
+def test_the_digest_finds_an_edit_and_ignores_maintenance():
+    with service() as one:
+        one.write("k", "/add", b"text=pay+100")
+    sql(2, "ANALYZE")
+    sql(2, "VACUUM")
+    assert catch_up(one.group) == [[1, "pay 100"]]
+    for n, edit in enumerate(("UPDATE notes SET text = 'pay 900'", "DELETE FROM answers",
+                              "UPDATE sqlite_sequence SET seq = 5")):
+        with notes.Database(Path(f"edited{n}"), one.group.node(3)).node as node:
+            node.barrier()
+        sql(f"edited{n}", edit)
+        with raises(OSError, "another digest"), \
+                notes.Database(Path(f"edited{n}"), one.group.node(3)).node as node:
+            node.barrier()
 
 
-def test_the_last_rowid_does_not_depend_on_earlier_writes():
-    with service("CREATE TABLE IF NOT EXISTS t(v);",
-                 put="INSERT INTO t VALUES(last_insert_rowid())") as post:
-        assert post("/add?text=x") == (200, [[1]]) and post("/put")[0] == 200
-    assert rows(2) == [(0,)]
+def test_the_digest_is_of_the_moment_of_its_call():
+    with service() as one:
+        before, pinned = one.digest()(), one.digest()
+        one.write("k", "/add", b"text=x")
+        assert pinned() == before != one.digest()()
 
 
-def test_an_unsafe_program_does_not_start():
-    for why, schema, write in (
-            ("move this to WRITES", "/* x */ insert INTO notes VALUES(1, '');", ""),
-            ("CURRENT_TIMESTAMP", "CREATE TABLE t(v DEFAULT (date('now')));", ""),
-            ("cannot have COMMIT", "", "DELETE FROM notes; COMMIT")):
-        with program(schema, put=write), raises(sqlite3.Error, why):
-            notes.Database(Path("1"), raftko.TestGroup(1).node(1))
-    with service("""CREATE TABLE IF NOT EXISTS t(v DEFAULT 'now'); -- INSERT; a comment
-                    CREATE TRIGGER IF NOT EXISTS copy AFTER INSERT ON notes
-                    BEGIN INSERT INTO t VALUES(new.text); END;""") as post:
-        assert post("/add?text=x")[0] == 200
-    assert rows(2) == [("x",)]
-
-
-def test_a_write_can_change_the_schema():
-    with service("CREATE TABLE IF NOT EXISTS t(v);", put="INSERT INTO t(w) VALUES(:w)",
-                 migrate="ALTER TABLE t ADD w; UPDATE t SET w = 0") as post:
-        assert [post(url)[0] for url in ("/put?w=1", "/migrate", "/migrate", "/put?w=2")] == [
-            400, 200, 400, 200]
-    assert rows(2) == [(None, "2")]
-
-
-def test_a_restart_does_not_undo_a_drop():
-    schema = """CREATE TABLE IF NOT EXISTS t(v); CREATE UNIQUE INDEX IF NOT EXISTS "One" ON t(v);
-                CREATE TEMP VIEW IF NOT EXISTS given AS SELECT 1;"""
-    with service(schema, put="INSERT INTO t SELECT * FROM given", drop="DROP INDEX one") as post:
-        assert [post(url)[0] for url in ("/put", "/put", "/drop")] == [200, 400, 200]
-        assert catch_up(post.group) == [(1,)] and post("/put")[0] == 200
-        assert catch_up(post.group) == [(1,), (1,)]
-        saved, database = io.BytesIO(), notes.Database(Path("2"), post.group.node(2))
-        with database.node:
-            database.save(saved)()
-            saved.seek(0)
-            database.load(saved)
-    # A new version can still add a table.
-    with program(schema + "CREATE TABLE IF NOT EXISTS more(v);"):
-        assert catch_up(post.group) == [(1,), (1,)] and rows(2, "SELECT * FROM more") == []
-
-
-def test_a_write_for_the_old_schema_stops_no_replica():
-    with service("CREATE TABLE IF NOT EXISTS t(v); CREATE UNIQUE INDEX IF NOT EXISTS one ON t(v);",
-                 put="INSERT INTO t VALUES(:v)", find="SELECT text FROM t, notes",
-                 once="INSERT INTO t(v) VALUES(:v) ON CONFLICT(v) DO NOTHING",
-                 migrate="ALTER TABLE t ADD text; DROP INDEX one") as post:
-        urls = "/put?v=1", "/find", "/once?v=1"
-        assert [post(url)[0] for url in (*urls, "/migrate", *urls)] == [200] * 4 + [400] * 3
+def test_other_tables_are_refused():
+    with service() as one:
+        one.write("k", "/add", b"text=x")
+        sql(1, "CREATE TABLE orders(n)")
+        one.node.snapshot()
+    with raises(sqlite3.Error, "the data has orders"):
+        catch_up(one.group, 1)
+    Path("1").rename("kept")
+    with raises(OSError, "the data has orders"):
+        catch_up(one.group, 1)
+    assert sql("kept", "SELECT * FROM orders") == []
+    assert sql("kept", "SELECT text FROM notes") == [("x",)]
 
 
 def test_an_older_replica_stops_at_a_newer_write():
-    table = "CREATE TABLE IF NOT EXISTS t(v);"
-    with service(table, put="INSERT INTO t VALUES(:v)") as post:
-        last = post.node.status().last
-        assert post("/typo")[0] == 400 and post.node.status().last == last
+    with mock.patch.dict(notes.WRITES, {"/put": notes.add}), service() as one:
+        last = one.node.status().last
+        assert one.write("k", "/typo", b"").startswith(b"400") and one.node.status().last == last
         # Version 0.10 of the example proposed any path.
-        assert post.node.propose(b"old\0/typo?").startswith(b"400")
-        assert post("/put?v=1")[0] == 200
-        with mock.patch.dict(notes.WRITES), raises(OSError, "newer version .* /put"):
+        assert one.node.propose(b"old\0/typo?").startswith(b"400")
+        assert one.write("l", "/put", b"text=x").startswith(b"200")
+        with mock.patch.dict(notes.WRITES), raises(OSError, "another version .* /put"):
             del notes.WRITES["/put"]
-            catch_up(post.group)
-    assert rows(2) == [("1",)]
-
-
-def test_a_database_of_0_10_opens():
-    group, command = raftko.TestGroup(1), b"k\0/add?text=x"
-    with notes.Database(Path("new"), group.node(1)).node as node:
-        node.propose(command)
-        position = bytes(node.position())
-    Path("1").mkdir()
-    with contextlib.closing(sqlite3.connect("1/notes.db")) as db, db:
-        db.executescript("""PRAGMA journal_mode = WAL;
-            CREATE TABLE notes(id INTEGER PRIMARY KEY AUTOINCREMENT, text TEXT NOT NULL);
-            CREATE TABLE answers(n INTEGER PRIMARY KEY, key TEXT UNIQUE, digest, answer);
-            CREATE TABLE raft AS SELECT NULL AS position; INSERT INTO notes VALUES(1, 'x');""")
-        db.execute("INSERT INTO answers VALUES(1, 'k', ?, ?)",
-                   [hashlib.sha256(command).digest(), b"200 [[1]]"])
-        db.execute("UPDATE raft SET position = ?", [position])
-    database = notes.Database(Path("1"), group.node(1))
-    with database.node:
-        assert database.write("k", "/add", b"text=x") == b"200 [[1]]"
-        assert database.write("l", "/add", b"text=y") == b"200 [[2]]"
-    assert len(rows(1, "SELECT * FROM raft")) == 1
+            catch_up(one.group)
+    assert sql(2, "SELECT text FROM notes") == [("x",)]
 
 
 main(globals())

@@ -19,4 +19,6 @@ tap_include "its Python package" tests/library/python_test.py
 PYTHONPATH=$top/tools/libraftko/python:examples
 tap_include "its Python tests" tests/library/python_test.py
 tap_check "its job queue" tests/library/jobs.py --test
+PYTHONPATH=$top/tools/libraftko/python:$top/tests/library:$top/examples
+tap_include "its notes.py" "$top/tests/released/notes_test.py"
 tap_done

@@ -16,7 +16,7 @@ from drill import Ack
 from plugin import Workload, require, step
 
 # The functions in which a server dies, and the most lines that it runs there first.
-DEATHS = {"apply": 40, "end": 5, "_answer": 12, "answer": 30, "save": 8, "write": 20, "load": 10}
+DEATHS = {"apply": 10, "once": 8, "_answer": 12, "answer": 30, "save": 8, "write": 20, "load": 10}
 
 
 class Notes(Workload):
