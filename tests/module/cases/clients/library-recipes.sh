@@ -121,7 +121,7 @@ t "examples/locks.py: a lock stays with its holder, and passes on when the holde
 
 # --- Replicas that have drifted apart ----------------------------------------
 
-DRIFT='Repair replicas that have drifted apart'
+DRIFT='Rebuild all replicas from one node'
 
 # desk_on I: starts $TMP/desk.py, which is examples/desk.py with a digest.
 desk_on() { nsenter "--net=/run/netns/n$1" /usr/bin/python3 "$TMP/desk.py" "$TMP/desk.$1" demo & desks[$1]=$!; }
@@ -133,9 +133,8 @@ install_desk() {
 }
 digests() {
 	local i session
-	# shellcheck disable=SC2016
-	session=$(on_machine 1 "$(recipe "$DRIFT" '^session=')"'; echo $session')
-	for i in 1 2 3; do on_machine $i "session=$session; $(recipe "$DRIFT" '^raftctl propose')"; done | xargs
+	session=$(ctl 1 session -g demo)
+	for i in 1 2 3; do ctl $i propose -g demo --session "$session" --serial 1 --result digest; done | xargs
 }
 others_join() { local i; for i in 1 3; do on_machine $i "raftctl join demo 10.77.0.2 <$TMP/token"; done; }
 
@@ -170,4 +169,4 @@ t_library_drift() {
 	is "$(digests)" "201 201 201" "the digests after the repair"
 	rm "${backup##* }"
 }
-t "library: the manual's steps find and repair replicas that have drifted apart" t_library_drift
+t "library: the manual's steps rebuild replicas of which no majority is sound" t_library_drift
