@@ -8,6 +8,8 @@ set -u
 . "$(dirname "$0")/../../tools/lab/guest.sh"
 # shellcheck source=tests/frozen/machines.sh
 . "$TOP/tests/frozen/machines.sh"
+# shellcheck source=tests/module/drift.sh
+. "$TOP/tests/module/drift.sh"
 LIBRARY=$RAFT_TOOLS PACKAGE=$TOP/tools/libraftko/python:$TOP/examples
 KEPT=$TMP/kept EXPECTED=$TMP/expected
 
@@ -110,6 +112,7 @@ t_whole() {
 	boot 1 2 3
 	serves_all 1 2 3
 	for i in 1 2 3; do ! has_group store || until_true stores_newest_format $i; done
+	! has_group store || group=store agree state 1 2 3
 	! grep -qs ^left "$TMP/node4/lib/plain.place" || stays_away
 	[ -e "$KEPT/plain.token" ] || return 0
 	ctl 4 join plain 10.77.0.1 --token-file "$KEPT/plain.token"
