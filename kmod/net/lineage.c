@@ -35,8 +35,8 @@ bool raft_lineage_answer(struct raft_endpoint *ep)
 				continue;
 			id = cpu_to_le64(link->group_id);
 			vec = (struct kvec) { &id, sizeof(id) };
-			raft_endpoint_send(link, &ep->rx.from, ep->rx.from_len, &vec, 1, sizeof(id),
-					   0);
+			raft_endpoint_send(link, ep->rx.to, &ep->rx.from, ep->rx.from_len, &vec, 1,
+					   sizeof(id), 0);
 			return true;
 		}
 	}

@@ -112,7 +112,7 @@ static noinline_for_stack void send_probe(struct raft_link *link, u32 id, const 
 	memcpy(c->item[0].m.addr, addr, RAFT_ADDR_BYTES);
 	raft_change_encode(c, bytes);
 	m.seq = probe_seq(link, id, at_new);
-	raft_net_send_to(link, &m, &e, bytes, &sa, len);
+	raft_net_send_to(link, &m, &e, bytes, NULL, &sa, len);
 }
 
 /* The JOIN in @rx has arrived.  It may be a probe of this node's own new address. */

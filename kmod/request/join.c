@@ -72,7 +72,7 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 	join_change_encode(rq, a->op, bytes);
 	a->seq = ++rq->join_seq;
 	m.seq = a->seq;
-	raft_net_send_to(rq->link, &m, &e, bytes, &a->to, a->to_len);
+	raft_net_send_to(rq->link, &m, &e, bytes, NULL, &a->to, a->to_len);
 }
 
 /**
@@ -121,7 +121,8 @@ static void send_answer(struct raft_requests *rq, struct raft_joiner *joiner, in
 		.n_entries = !!info,
 	};
 
-	raft_net_send_to(rq->link, &m, info ? &e : NULL, info, &joiner->from, joiner->from_len);
+	raft_net_send_to(rq->link, &m, info ? &e : NULL, info, joiner->to, &joiner->from,
+			 joiner->from_len);
 }
 
 static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner, int error)
@@ -279,6 +280,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 	struct raft_change_item *item = &in->change->item[0];
 	int result = -EAGAIN;
 
+	memcpy(joiner.to, in->to, sizeof(joiner.to));
 	if (m->index == RAFT_JOIN_QUERY) {
 		answer_query(rq, &joiner);
 		return false;

@@ -105,3 +105,27 @@ t_vrf_named() {
 	refused 1 'not one of this network namespace' ctl 1 up "$RAFT_DIR/g.conf" --node 2
 }
 t "an address in a VRF is refused with that reason" t_vrf_named 1
+
+# Machine 2 reaches the group's network only through a rule for its source address.
+t_source_routing() {
+	local group
+	ip -n n2 link add public up type dummy || lacking um 'dummy interfaces'
+	ip -n n2 rule add from 10.77.0.2 table 100 || lacking um 'routing rules'
+	ip -n n2 -6 rule add from fd77::2 table 100
+	ip -n n2 -batch - <<-END
+		address add 198.51.100.2/24 dev public
+		address add 2001:db8::2/64 dev public nodad
+		route add default via 198.51.100.1
+		route add default via 2001:db8::1
+		route add 10.77.0.0/24 dev eth0 table 100
+		route add fd77::/64 dev eth0 table 100
+		route del 10.77.0.0/24
+		route del fd77::/64
+	END
+	cluster g 2
+	cluster six 2 -6
+	for group in g six; do ctl 2 propose -g $group routed; done
+	on_machine 2 'raftctl create joined --address 10.77.0.2 --log-size 1M' >"$TMP/token"
+	on_machine 1 "raftctl join joined 10.77.0.2 <$TMP/token"
+}
+t "a node whose network needs routing by source works, over IPv4 and IPv6" t_source_routing 2

@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # cluster sets $leader
+# source.sh - on a machine with several addresses, which one a node sends from.
+# machine: um
+
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+# second_address I: gives machine I the addresses 10.77.0.1I and fd77::1I, which its routes prefer.
+second_address() {
+	ip -n "n$1" -batch - <<-END
+		address add 10.77.0.1$1/24 dev eth0
+		address add fd77::1$1/64 dev eth0 nodad
+		route replace 10.77.0.0/24 dev eth0 src 10.77.0.1$1
+		route replace fd77::/64 dev eth0 src fd77::1$1 metric 1
+	END
+}
+# drops I MATCH...: machine I drops the datagrams that match any of these nftables expressions.
+drops() {
+	ns "$1" nft "table inet t { chain in { type filter hook input priority 0; $(printf 'meta l4proto udp %s counter drop; ' "${@:2}")}; }"
+}
+dropped_nothing() { ! ns "$1" nft list ruleset | grep 'packets [1-9]' || fail "a datagram came from a wrong address"; }
+
+t_source_configured() {
+	second_address 1
+	drops 2 'ip saddr 10.77.0.11' 'ip6 saddr fd77::11'
+	cluster g 2
+	cluster six 2 -6
+	for group in g six; do
+		until_true ctl 1 transfer $group 1
+		head -c 100000 /dev/zero | ctl 1 propose -g $group --stdin
+	done
+	dropped_nothing 2
+}
+t "a node sends from its configured address, whichever the route prefers" t_source_configured 2
+
+t_source_per_group() {
+	local group
+	second_address 1
+	raft_conf g 2 Id=1
+	raft_conf h 2 Id=2
+	sed -i s/10.77.0.1:/10.77.0.11:/ "$RAFT_DIR/h.conf"
+	for group in g h; do
+		raft_up $group 1 2
+		until_true ctl 1 transfer $group 1
+	done
+	# Frequent heartbeats make the two groups send in the same pass.
+	for group in g h; do ctl 1 set $group Heartbeat=1ms; done
+	sleep 3
+	! klog_has 'sends from' || fail "a group has sent from the other's address"
+}
+t "two groups on one port each send from their own address" t_source_per_group 2
+
+t_source_of_replies() {
+	second_address 1
+	create --address 10.77.0.1
+	ctl 1 propose -g g -q old
+	ns 2 nft 'table inet t { chain in { type filter hook input priority 0; ip saddr 10.77.0.11 udp sport 7000 counter; }; }'
+	via=10.77.0.11 joins 2
+	ns 2 nft list ruleset | grep 'packets [1-9]' || fail "no reply came from the address that was asked"
+	on 1 backup g "$TMP/backup"
+	wipe 1 2
+	# The backup names 10.77.0.1, but the restored node takes the other address.
+	on 1 restore g "$TMP/backup" --address 10.77.0.11
+	refused 1 'old member at 10.77.0.1:7000' on 2 restore g "$TMP/backup"
+}
+t "join and restore get their replies from the address that they ask" t_source_of_replies 2
+
+t_source_not_local() {
+	local state
+	second_address 1
+	ns 1 sysctl -qw net.ipv6.ip_nonlocal_bind=1 net.ipv6.conf.eth0.{accept_dad=1,dad_transmits=1000}
+	cluster g 2 -6
+	for state in missing tentative; do
+		if [ $state = missing ]; then ip -n n1 address del fd77::1/64 dev eth0; else ip -n n1 address add fd77::1/64 dev eth0; fi
+		drops 2 'ip6 saddr fd77::11'
+		sleep 5
+		ns 2 nft list ruleset | grep 'packets [1-9]' || fail "the route's source is not used while the address is $state"
+		ns 2 nft flush ruleset
+	done
+}
+t "routing chooses the source while the configured address is missing or tentative" t_source_not_local 2
