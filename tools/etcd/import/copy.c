@@ -219,7 +219,7 @@ static bool copy(bool was_importing)
 
 void import_run(struct remote *from, struct remote *to)
 {
-	bool was_importing, has_users, is_suspect;
+	bool was_importing, has_users;
 	const struct header *result;
 
 	source.remote = from;
@@ -236,7 +236,9 @@ void import_run(struct remote *from, struct remote *to)
 	if (from->cluster_id == to->cluster_id && !source.n_keys)
 		errx(1, "the source and the destination are the same: give etcd's --endpoints");
 	has_users = source_has_users(&source);
-	is_suspect = source_warn_of_corruption(&source);
+	source_note_corruption(&source);
+	/* Refuse a corrupt member now, while the destination is untouched. */
+	source_header(&source);
 	while (!copy(was_importing)) {
 		changes_resume(&source);
 		/*
@@ -258,7 +260,7 @@ void import_run(struct remote *from, struct remote *to)
 		warnx("the source has no keys in the v3 API; keys of the v2 API are not copied");
 	if (has_users && !to->channel.token)
 		warnx("users and roles are not copied: see --password-file in raft-etcd(8)");
-	if (is_suspect)
+	if (from->corrupt.n)
 		warnx("warning: the source has a CORRUPT alarm: check the keys before using them");
 }
 

@@ -54,6 +54,7 @@ struct channel {
  * @wants_tls: use TLS for endpoints without a scheme
  * @current: index in @endpoints
  * @cluster_id: the cluster id in the first response
+ * @corrupt: the ids of the members that have a CORRUPT alarm, as uint64_t
  */
 struct remote {
 	const char *role, *prefix;
@@ -66,6 +67,7 @@ struct remote {
 	SSL_CTX *tls;
 	struct channel channel;
 	uint64_t cluster_id;
+	struct list corrupt;
 };
 
 struct rpc {
@@ -133,7 +135,7 @@ bool source_is_compacted(struct source *s, int64_t revision);
 void source_pin(struct source *s);
 bool source_scan(struct source *s, void (*visit)(const struct list *kvs));
 bool source_has_users(struct source *s);
-bool source_warn_of_corruption(struct source *s);
+void source_note_corruption(struct source *s);
 
 /* remote.c */
 _Noreturn void remote_fail(const struct remote *r);

@@ -61,6 +61,16 @@ static void connect_any(struct remote *r)
 	exit(1);
 }
 
+/* Check every response, because a retry can go to another member. */
+static void member_check(const struct remote *r, uint64_t member)
+{
+	for (size_t i = 0; i < r->corrupt.n; i++)
+		if (*(uint64_t *)r->corrupt.at[i] == member)
+			errx(1, "%s %s is member %jx, which has a CORRUPT alarm: %s", r->role,
+			     r->channel.endpoint->url, (uintmax_t)member,
+			     "name only healthy members in --endpoints");
+}
+
 static void *attempt(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a)
 {
 	struct header **header;		/* the first field of the response */
@@ -79,6 +89,7 @@ static void *attempt(struct remote *r, const struct rpc *rpc, const void *reques
 	if (r->cluster_id != (*header)->cluster_id)
 		errx(1, "%s %s: the endpoints belong to different clusters", r->role,
 		     r->channel.endpoint->url);
+	member_check(r, (*header)->member_id);
 	return header;
 }
 

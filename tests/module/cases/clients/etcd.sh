@@ -42,3 +42,28 @@ t_etcd_wait() {
 	until_true grep -q "demo was stopped" "$TMP/daemon" || fail "it gives no reason: $(cat "$TMP/daemon")"
 }
 t "raft-etcd: --wait waits for the group with one message" t_etcd_wait 1
+
+# in_user_namespace UID ALLOW: user 1000, who is UID in a user namespace, runs the daemon there. Prints
+# the HTTP status of a write by that user, and by user 4322.
+in_user_namespace() {
+	local uid as=(nsenter --net=/run/netns/n1 setpriv --regid 1000 --clear-groups --reuid)
+	RAFT_ETCD_ALLOW=$2 "${as[@]}" 1000 unshare --map-user "$1" "$TMP/raft-etcd" >"$TMP/daemon" 2>&1 &
+	until_true ns 1 curl -sfo /dev/null http://127.0.0.1:2379/readyz || fail "it does not start: $(cat "$TMP/daemon")"
+	for uid in 1000 4322; do
+		"${as[@]}" $uid curl -qso /dev/null -w '%{http_code}\n' -d '{"key":"key1"}' http://127.0.0.1:2379/v3/kv/put
+	done | xargs
+	kill $!
+	wait $! || :
+}
+
+t_etcd_user_namespace() {
+	unshare --user true || lacking um 'user namespaces'
+	cluster g 1 -s 1M
+	cp "$RAFT_TOOLS/raft-etcd" "$TMP"
+	chmod 666 /dev/raft
+	is "$(in_user_namespace 0 65534)" '200 403' "the answers if the overflow id is listed"
+	grep 'all users outside this user namespace have the id 65534' "$TMP/daemon"
+	is "$(in_user_namespace 65534 '')" '403 403' "the answers if the daemon has that id"
+	is "$(in_user_namespace 0 '*')" '200 200' "the answers if all are allowed"
+}
+t "raft-etcd: in a user namespace, the users outside it are refused" t_etcd_user_namespace 1

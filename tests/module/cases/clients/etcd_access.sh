@@ -40,6 +40,47 @@ t_etcd_local_users() {
 }
 t "raft-etcd: loopback serves root and the users of RAFT_ETCD_ALLOW, and health checks for all" t_etcd_local_users 1
 
+t_etcd_comment() {
+	cluster g 1 -s 1M
+	daemon_allowing '4321   # Patroni, and nobody else; never put * here'
+	is "$(put_as 4321) $(put_as 65534) $(put_as 4322)" "200 403 403" "the user, and those of the comment"
+	daemon_allowing '4321,4322# and nobody else'
+	daemon_says 1 'put a space before #'
+	is "$(put_as 4321) $(put_as 65534)" "200 403" "the user, and that of the comment"
+	daemon_allowing '* # for now'
+	is "$(put_as 4322)" 200 "anybody"
+
+	{ cat /etc/passwd; echo 'ann#EXT:x:4400:9::/:'; echo 'ann:x:4401:9::/:'; } >"$TMP/passwd"
+	mount --bind "$TMP/passwd" /etc/passwd
+	trap 'umount /etc/passwd' EXIT
+	daemon_allowing 'ann#EXT gone#EXT nobody'
+	is "$(put_as 4400) $(put_as 4401) $(put_as 65534)" "200 403 200" "a name with #, its first part, and a later user"
+}
+t "raft-etcd: the words of a comment in RAFT_ETCD_ALLOW are no users" t_etcd_comment 1
+
+t_etcd_port_taken() {
+	local hold='if 1:
+		import signal, socket, sys
+		server = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+		if sys.argv[1] != "2379":
+		    client = socket.create_connection(server.getsockname(), source_address=("127.0.0.1", 2379))
+		print("ready", flush=True)
+		signal.pause()'
+	local status port
+	cluster g 1 -s 1M
+	for status in 2 1; do
+		port=$((status == 2 ? 2379 : 8080))
+		nsenter --net=/run/netns/n1 /usr/bin/python3 -Sc "$hold" $port >"$TMP/holds$port" &
+		until_true test -s "$TMP/holds$port"
+		refused $status 'Address already in use' ns 1 "$RAFT_TOOLS/raft-etcd"
+		kill $!
+		wait $! || :
+	done
+	sleep 70
+	daemon_allowing ''
+}
+t "raft-etcd: a server on its port is a final error, but an outgoing connection is not" t_etcd_port_taken 1
+
 t_etcd_starting_user() {
 	cluster g 1 -s 1M
 	cp "$RAFT_TOOLS/raft-etcd" "$TMP"
