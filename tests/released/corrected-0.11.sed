@@ -4,3 +4,6 @@
 # A new log of a node that has run is formatted at once, and begins a group only with --lost-nothing.
 s|^"\$top/build/raftmklog" --group 1 --node 1 --size 1M "\$tmp/last.log"$|rm "$tmp/disk/boot.log"; &|
 /^t_boot_old_log\(\)/,/^}/s/^\traft_up g 1$/\tctl 1 up --lost-nothing --node 1 "$conf"/
+
+# These uses of tail read a node without a quorum, or expect no barrier.
+/^raft_log\(\)|^asked 'tail |--no-follow --long >"\$TMP\/log\./s/--no-follow/& --local/

@@ -77,7 +77,7 @@ class Log(Workload):
             if result.status:
                 return None
             state = result.out.split()
-        result = m.run("raftctl tail demo --no-follow --json", quiet=True)
+        result = m.run("raftctl tail demo --no-follow --local --json", quiet=True)
         if result.status:
             return None
         log = {x["index"]: x["text"].rstrip() for x in map(json.loads, result.out.splitlines())

@@ -136,7 +136,7 @@ busy_driver() {
 	sleep 0.1
 }
 answers() { ns 3 busybox ping -qc 1 -W 1 ${ADDRESS%/*} >/dev/null; }
-released() { ctl 3 tail g --no-follow | grep -x "lead release line=$1"; }
+released() { ctl 3 tail g --no-follow --local | grep -x "lead release line=$1"; }
 
 outlasts_driver() {
 	local claim=$token

@@ -34,6 +34,17 @@ static uint32_t membership_wait(int fd, uint32_t timeout_ms)
 	return 0;
 }
 
+/* Like raft_ioc_read(), but also works on a node whose log is new. */
+int ctl_barrier(int fd, uint32_t flags, uint32_t timeout_ms, uint64_t *index)
+{
+	int ret = raft_ioc_read(fd, flags, timeout_ms, index);
+
+	if (ret != -ENOTCONN)
+		return ret;
+	timeout_ms = membership_wait(fd, timeout_ms);
+	return timeout_ms ? raft_ioc_read(fd, flags, timeout_ms, index) : ret;
+}
+
 static int ctl_read(int argc, char **argv)
 {
 	uint32_t timeout_ms = 0, flags = 0;
@@ -55,12 +66,7 @@ static int ctl_read(int argc, char **argv)
 	code = ctl_attach(group, O_RDONLY, &fd);
 	if (code)
 		return code;
-	ret = raft_ioc_read(fd, flags, timeout_ms, &index);
-	if (ret == -ENOTCONN) {
-		timeout_ms = membership_wait(fd, timeout_ms);
-		if (timeout_ms)
-			ret = raft_ioc_read(fd, flags, timeout_ms, &index);
-	}
+	ret = ctl_barrier(fd, flags, timeout_ms, &index);
 	close(fd);
 	if (ret)
 		return ctl_fail(RAFT_OP_BARRIER, ret, group, NULL);

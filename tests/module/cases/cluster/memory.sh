@@ -27,7 +27,7 @@ acked_load() {
 # commands I: prints all commands of node I, first from its snapshot and then from its log.
 commands() {
 	local at
-	ctl "$1" tail -g g --no-follow --long >"$TMP/tail.$1" || return
+	ctl "$1" tail -g g --no-follow --local --long >"$TMP/tail.$1" || return
 	at=$(awk -F'\t' '$3 == "snapshot" { print $1 }' "$TMP/tail.$1")
 	if [ -n "$at" ]; then
 		ctl "$1" snapshot g --save - 2>"$TMP/saved.$1" || return

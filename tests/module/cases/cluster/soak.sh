@@ -44,7 +44,7 @@ soak_watcher() {
 	local i=$1
 	while soaking; do
 		sees status ctl "$i" status g
-		sees log ctl "$i" tail -g g --no-follow
+		sees log ctl "$i" tail -g g --no-follow --local
 		timeout -s KILL 1 nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/raftctl" tail -g g || :
 		sees sysfs lab_in "$i" sh -c 'cat /sys/class/raft/g/* /sys/class/raft/g/peers/*/*'
 		sees debugfs sh -c 'cat /sys/kernel/debug/raft/*/*'

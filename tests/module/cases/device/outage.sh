@@ -61,7 +61,7 @@ t_handover_fails() {
 }
 t "a hand-over that leaves no leader is logged as a lost leader" t_handover_fails 2
 
-tail_from() { ctl "$1" tail --no-follow --from "$2"; }
+tail_from() { ctl "$1" tail --no-follow --from "${@:2}"; }
 
 t_tail_beyond_end() {
 	local last lags
@@ -76,8 +76,8 @@ t_tail_beyond_end() {
 	# This node still knows a leader, but cannot tell that the index exists.
 	pull $lags
 	lines more 5 | propose g "$leader" -q
-	is "$(errors tail_from $lags $((last + 4)))" "" "the warnings on a node that lags"
-	is "$(tail_from $lags "$last")" one "the log without a quorum"
+	is "$(errors tail_from $lags $((last + 4)) --local)" "" "the warnings on a node that lags"
+	is "$(tail_from $lags "$last" --local)" one "the log without a quorum"
 }
 t "raftctl tail refuses an index beyond the log, unless the node may lag" t_tail_beyond_end
 

@@ -158,7 +158,7 @@ t_lead_killed() {
 	echo 1 >"/sys/fs/cgroup/lead.g.$first/cgroup.kill"
 	kill -KILL "$(guard_of "${keeper[$first]}")" "${keeper[$first]}"
 	ctl "$first" lead g --cleanup
-	ctl "$first" tail g --no-follow | grep -qx "lead release line=$token" || fail "--cleanup releases nothing"
+	ctl "$first" tail g --no-follow --local | grep -qx "lead release line=$token" || fail "--cleanup releases nothing"
 	starts
 	sleep 20
 	is "$(now_runs)" "$token $at" "the service while the preferred node has no keeper"

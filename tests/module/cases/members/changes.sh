@@ -52,7 +52,7 @@ t_remove() {
 	is "$(raft_get g "$gone" member)" no "the removed node is a member"
 	refused 1 'not a member' ctl "$gone" propose -g g x
 	refused 1 'not a member' ctl "$gone" read -g g
-	is "$(ctl "$gone" tail -g g --no-follow | grep -c old)" 20 "commands that it still has"
+	is "$(ctl "$gone" tail -g g --no-follow --local | grep -c old)" 20 "commands that it still has"
 	peers "$leader" "$(others 4 "$gone" | xargs)"
 	# The removed node must not campaign or raise the term.
 	old=$(raft_get g "$leader" term)

@@ -50,7 +50,7 @@ stays_stopped() {
 	succeeds_saying 'stays FAILED.*vm-snapshot.rst' boot "$1"
 	restart "$1"
 	status_says "$1" 'FAILED .invariant: rolled back'
-	! ctl "$1" tail g --no-follow || fail "the marked log is served"
+	! ctl "$1" tail g --no-follow --local || fail "the marked log is served"
 	! ctl "$1" backup g "$TMP/marked" --local || fail "the marked log is backed up"
 }
 

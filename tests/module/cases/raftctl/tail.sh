@@ -9,6 +9,8 @@ follows() {
 	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" tail g "${@:2}" >"$TMP/$1" 2>"$TMP/$1.err" &
 	reader=$!
 }
+# succeeds_silently WORDS COMMAND...: COMMAND prints these words, and no warning.
+succeeds_silently() { "${@:2}" >"$TMP/out" 2>&1; is "$(xargs <"$TMP/out")" "$1" "the output"; }
 compacted() { lines job 50 | propose g 1 -q --batch 10; ctl 1 snapshot g --empty >"$TMP/base"; ctl 1 propose -g g -q later; }
 
 t_tail_from_gap() {
@@ -98,6 +100,95 @@ t_tail_new_only() {
 	is "$(<"$TMP/out")" new "the output"
 }
 t "tail --last 0 on a node that has just started prints only new commands" t_tail_new_only
+
+t_tail_current() {
+	cluster g 3
+	ctl 1 propose -g g -q price=1
+	raft_level g 1 2 3
+	raft_down g 3
+	ctl 1 propose -g g -q price=2
+	raft_up g 3
+	is "$(ctl 3 tail g --last 1 --no-follow)" price=2 "the last command after a start"
+	pull 3
+	raft_wait_leader g 1 2
+	ctl 1 propose -g g -q price=3
+	refused 5 'later commands may be missing; --local' ctl 3 tail g --no-follow
+	is "$(xargs <"$TMP/out")" 'price=1 price=2' "the output without a quorum"
+	refused 5 'may be missing' ctl 3 tail g --no-follow --count 3
+	refused 5 'may be missing' ctl 3 tail g --no-follow --last 1 --count 1
+	succeeds_silently 'price=1 price=2' ctl 3 tail g --no-follow --count 2
+	succeeds_silently 'price=1 price=2' ctl 3 tail g --no-follow --local
+	mend 3
+	ctl 1 member remove g 3
+	shows 3 removed yes
+	refused 1 'not a member' ctl 3 tail g --no-follow
+	succeeds_silently price=1 ctl 3 tail g --no-follow --local --count 1
+}
+t "tail --no-follow prints every acknowledged command or fails, except with --local" t_tail_current
+
+t_tail_slow_election() {
+	local reader
+	RAFT_ET=5s cluster g 4
+	ctl "$leader" propose -g g -q a
+	reader=$((leader % 4 + 1))
+	ctl "$leader" member demote g $reader
+	raft_level g 1 2 3 4
+	ctl "$leader" down g --no-transfer
+	chmod 644 /dev/raft
+	cp "$RAFT_TOOLS/raftctl" "$TMP"
+	succeeds_silently a ns $reader setpriv --reuid 4321 --regid 9 --clear-groups "$TMP/raftctl" tail g --no-follow
+}
+t "it outlasts a slow election, also on a learner, and for a user who may only read" t_tail_slow_election 4
+
+t_tail_new_in_election() {
+	local i round at writer
+	cluster g 3
+	for i in 1 2 3; do tc -n n$i qdisc replace dev eth0 root netem delay 500us; done
+	for round in 1 2 3 4 5 6; do
+		leader=$(raft_wait_leader g 1 2 3)
+		ctl "$leader" propose -g g -q old
+		at=$((leader % 3 + 1)) writer=$(((leader + round % 2) % 3 + 1))
+		ctl "$leader" down g --no-transfer
+		ctl $at tail g --last 0 --count 1 >"$TMP/out" &
+		reader=$!
+		sleep 0.3
+		ctl $writer propose -g g -q "job-$round"
+		sleep 2
+		ctl $writer propose -g g -q later
+		wait $reader
+		is "$(<"$TMP/out")" "job-$round" "the first command"
+		raft_up g "$leader"
+		sleep 3
+	done
+}
+t "tail --last 0 prints a command that was proposed during an election" t_tail_new_in_election
+
+# new_only_after PAUSE: node 1 is cut off while the others commit, and for PAUSE after tail's start.
+new_only_after() {
+	pull 1
+	raft_wait_leader g 2 3
+	ctl 2 propose -g g -q old
+	follows out --last 0 --count 1
+	sleep "$1"
+	mend 1
+	sleep 5
+	ctl 2 propose -g g -q new
+	wait $reader
+	is "$(<"$TMP/out")" new "the output"
+	grep -q 'waiting for a quorum' "$TMP/out.err" || fail "it did not say that it waits"
+}
+
+t_tail_new_after_cut() {
+	cluster g 3 PreVote=no
+	until_true ctl 1 transfer g 2
+	new_only_after 0.3
+	# Without PreVote, node 1 votes for itself in terms that the others have used too.
+	for _ in 1 2 3; do
+		until_true ctl 1 transfer g 1
+		new_only_after 2.5
+	done
+}
+t "after a cut, tail --last 0 has said that it waits, and prints nothing old" t_tail_new_after_cut
 
 t_tail_new_log() {
 	cluster g 1

@@ -117,7 +117,7 @@ t_damaged_large_two() {
 	set_memory 31M
 	raft_up g 1
 	raft_level g 1 2
-	is "$(ctl 1 tail g --last 3 --no-follow | xargs)" "intact spoiled last" "the repaired log"
+	is "$(ctl 1 tail g --last 3 --no-follow --local | xargs)" "intact spoiled last" "the repaired log"
 	raft_down g 1
 	set_memory 1M
 	raft_up g 1
@@ -140,6 +140,6 @@ t_damaged_large_survivor() {
 	umount /mnt/t
 	raft_up g 2
 	ctl 1 propose -g g again
-	is "$(ctl 1 tail g --last 4 --no-follow | xargs)" "intact spoiled last again" "the repaired log"
+	is "$(ctl 1 tail g --last 4 --no-follow --local | xargs)" "intact spoiled last again" "the repaired log"
 }
 t "a last survivor's damaged log starts with enough RAM or Memory, and makes a quorum with the next node" t_damaged_large_survivor

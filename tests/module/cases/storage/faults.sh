@@ -465,7 +465,7 @@ t_late_snapshot() {
 	echo "late-applied 3000" >"$hook"
 	echo "link $follower up" >"$(hooks "$leader")"
 	klog_gets "node $follower got a snapshot"
-	ctl "$follower" tail -g g --no-follow >"$TMP/out" 2>&1
+	ctl "$follower" tail -g g --no-follow --local >"$TMP/out" 2>&1
 	grep -q snapshot "$TMP/out" || fail "the log seems to end before the snapshot: $(cat "$TMP/out")"
 }
 t "a snapshot that is not published yet is not the end of the log" t_late_snapshot

@@ -34,7 +34,7 @@ copy_commands() {
 	source=$(raft_leader $GROUP 1 2 3)
 	copied=$(raft_get $GROUP "$source" applied)
 	epoch
-	ctl "$source" tail --no-follow --long --from $from |
+	ctl "$source" tail --no-follow --local --long --from $from |
 		awk -v epoch="$epoch" -v last="$copied" '$1 <= last && $4 ~ /^[0-9]+$/ { print epoch, $1, $4 }' >>"$TMP/applied"
 }
 # A node that is down, lags or has nothing new refuses the snapshot.
@@ -89,7 +89,7 @@ variant_looks_first() {
 	once_at() {
 		local other=$(($1 % 3 + 1))
 		ctl "$1" propose "$2" && return
-		ctl $other read >/dev/null && ! ctl $other tail --no-follow | grep -qxF "$2" || return 3
+		ctl $other read >/dev/null && ! ctl $other tail --no-follow --local | grep -qxF "$2" || return 3
 		ctl $other propose "$2"
 	}
 	outage_ends() { :; }
