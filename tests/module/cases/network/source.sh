@@ -20,7 +20,6 @@ second_address() {
 drops() {
 	ns "$1" nft "table inet t { chain in { type filter hook input priority 0; $(printf 'meta l4proto udp %s counter drop; ' "${@:2}")}; }"
 }
-dropped_nothing() { ! ns "$1" nft list ruleset | grep 'packets [1-9]' || fail "a datagram came from a wrong address"; }
 
 t_source_configured() {
 	second_address 1
@@ -31,7 +30,7 @@ t_source_configured() {
 		until_true ctl 1 transfer $group 1
 		head -c 100000 /dev/zero | ctl 1 propose -g $group --stdin
 	done
-	dropped_nothing 2
+	is "$(ns 2 nft list ruleset | grep -o 'packets [0-9]*' | xargs)" 'packets 0 packets 0' "the dropped datagrams"
 }
 t "a node sends from its configured address, whichever the route prefers" t_source_configured 2
 
