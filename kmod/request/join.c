@@ -121,8 +121,8 @@ static void send_answer(struct raft_requests *rq, struct raft_joiner *joiner, in
 		.n_entries = !!info,
 	};
 
-	raft_net_send_to(rq->link, &m, info ? &e : NULL, info, joiner->to, &joiner->from,
-			 joiner->from_len);
+	raft_net_send_to(rq->link, &m, info ? &e : NULL, info, joiner->has_to ? joiner->to : NULL,
+			 &joiner->from, joiner->from_len);
 }
 
 static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner, int error)
@@ -276,11 +276,13 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		.seq = m->seq,
 		.from = *in->from,
 		.from_len = in->from_len,
+		.has_to = in->to,
 	};
 	struct raft_change_item *item = &in->change->item[0];
 	int result = -EAGAIN;
 
-	memcpy(joiner.to, in->to, sizeof(joiner.to));
+	if (in->to)
+		memcpy(joiner.to, in->to, sizeof(joiner.to));
 	if (m->index == RAFT_JOIN_QUERY) {
 		answer_query(rq, &joiner);
 		return false;

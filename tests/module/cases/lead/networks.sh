@@ -126,3 +126,19 @@ t_busy_neighbour() {
 	is "$(raft_get g 1 term) $(raft_get g 1 gate_lapses)" "$term 0" "the term and the lapses"
 }
 t "a busy group respects the election timeout of another group on the same path" t_busy_neighbour 4
+
+# join_through OWN FLOATING/PREFIX: node 1 has the address OWN, and node 2 joins through its floating address.
+join_through() {
+	rm -rf /run/raft
+	on_machine 1 "raftctl create g --log-size 1M --address $1" >"$TMP/token"
+	ADDRESSES=(--address "$2%eth0")
+	hold 1
+	reports 1 running
+	on_machine 2 "raftctl join g ${2%/*} --learner <$TMP/token"
+}
+
+t_address_join() { join_through 10.77.0.1 10.77.0.100/24; }
+t "a machine can join through a floating IPv4 address" t_address_join 2
+
+t_address_join6() { join_through fd77::1 fd77::100/64; }
+t "a machine can join through a floating IPv6 address" t_address_join6 2
