@@ -35,6 +35,7 @@
 #include "group/snapshot_take.c"
 #include "group/space.c"
 #include "group/state_machine.c"
+#include "group/survivors.c"
 #include "group/timer.c"
 #include "group/update.c"
 #include "group/view.c"

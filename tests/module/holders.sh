@@ -44,6 +44,18 @@ preferred_holder() {
 	is "$(holder) $(n_starts)" "1 1" "the first holder and the starts"
 }
 
+# stuck_program [OPTION...]: starts the service on the preferred node 1, and makes it hang in a disk read.
+stuck_program() {
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	mkfifo "$TMP/read"
+	preferred_holder --stop 1s --check "test ! -e $TMP/hung.\$NODE" "$@" -- sh -c \
+		"read _ <$TMP/read; exec dd if=/dev/mapper/db of=/dev/null count=1 bs=4k iflag=direct"
+	scrape 2
+	dmsetup suspend --noflush --nolockfs db
+	echo >"$TMP/read"
+}
+
 # forks PID fail|work: under SCHED_DEADLINE, fork() fails with EAGAIN, as it does at TasksMax.
 forks() {
 	if [ "$2" = work ]; then chrt -o -p 0 "$1"; else chrt -d -T 1000000 -P 10000000 -p 0 "$1"; fi

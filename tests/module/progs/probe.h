@@ -19,5 +19,6 @@ int probe_fit(char **argv);
 int probe_gate(char **argv);
 int probe_one_gate(char **argv);
 int probe_slow_clock(char **argv);
+int probe_survivors(char **argv);
 
 #endif /* _PROBE_H */

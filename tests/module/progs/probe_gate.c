@@ -92,7 +92,7 @@ static bool becomes(int fd, uint32_t flags)
 int probe_fit(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), second = attach(argv[0], O_RDWR);
-	struct raft_ioc_fit flags = { .size = sizeof(flags), .flags = 2 };
+	struct raft_ioc_fit flags = { .size = sizeof(flags), .flags = 4 };
 	struct raft_ioc_fit reserved = { .size = sizeof(reserved), .reserved = 1 };
 
 	CHECK(ioctl(fd, RAFT_IOC_FIT, &flags) && errno == EINVAL);
@@ -110,6 +110,36 @@ int probe_fit(char **argv)
 	CHECK(becomes(fd, RAFT_PEER_UNFIT));
 	CHECK(!close(second) && becomes(fd, RAFT_PEER_FIT));
 	CHECK(!raft_ioc_fit(fd, RAFT_FIT_YES, 1) && becomes(fd, 0));
+	return 0;
+}
+
+static bool has_survivors(int fd)
+{
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+	struct raft_ioc_status st;
+	uint32_t i;
+
+	CHECK(!raft_ioc_status(fd, &st, peers));
+	for (i = 0; i < st.n_peers; i++)
+		if (peers[i].flags & RAFT_PEER_SELF)
+			return peers[i].flags & RAFT_PEER_SURVIVORS;
+	return false;
+}
+
+/* survivors GROUP OTHER EMPTY: leave GROUP with survivors.  EMPTY is an empty control group. */
+int probe_survivors(char **argv)
+{
+	int fd = attach(argv[0], O_RDWR), root = open("/sys/fs/cgroup", O_RDONLY);
+
+	CHECK(raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, fd) == -EINVAL);
+	CHECK(raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, -1) == -EINVAL);
+	CHECK(raft_ioc_fit(fd, RAFT_FIT_SURVIVORS | RAFT_FIT_YES, root) == -EINVAL);
+	CHECK(raft_ioc_fit(attach(argv[0], O_RDONLY), RAFT_FIT_SURVIVORS, root) == -EBADF);
+	CHECK(!has_survivors(fd));
+	CHECK(!raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, root) && has_survivors(fd));
+	CHECK(!has_survivors(attach(argv[1], O_RDONLY)));
+	CHECK(!raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, open(argv[2], O_RDONLY)) && !has_survivors(fd));
+	CHECK(!raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, root));
 	return 0;
 }
 
