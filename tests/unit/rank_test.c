@@ -598,8 +598,23 @@ static void test_reserve(void)
 	ok(flap(LINK, 0), "the standbys are ready 5 minutes after the service is back");
 }
 
+static void test_standby_hook(void)
+{
+	const struct lead_history h = { };
+	const struct lead_facts standby = { .now = DAY * SECOND, .standby_failed = true };
+	const struct lead_facts failing = { .now = DAY * SECOND, .serves = true, .failing = true };
+	struct lead_facts sick = standby;
+	enum lead_rank rank = lead_rank(&h, &standby).rank;
+
+	sick.sick = true;
+	ok(rank < LEAD_FIT, "a failed --standby makes the node unfit");
+	ok(rank > lead_rank(&h, &failing).rank && rank > lead_rank(&h, &sick).rank,
+	   "but the node still takes over from a failing or sick one");
+}
+
 int main(void)
 {
+	test_standby_hook();
 	test_combinations();
 	test_another_try();
 	test_broken_standbys();

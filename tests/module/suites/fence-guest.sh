@@ -26,7 +26,7 @@ fence() { cat /sys/class/raft/g/fence; }
 link() { ip -n labbr link set v1 "$1"; }
 starts() { until_true started "$token" || fail "the service does not start"; }
 keep() {
-	( service_at 1 --stop 2s --address $ADDRESS --fence ) &
+	( service_at 1 --stop 2s --address $ADDRESS --fence "$@" ) &
 	keeper=$!
 }
 
@@ -69,6 +69,18 @@ story_refused() {
 	probe 1 fence g
 	raft_down g 1 2 3
 	raft_unload
+}
+
+story_standby() {
+	cluster g 3 "Keys=$TMP/key"
+	keep --standby "echo >>$TMP/standby; sleep 8"
+	( service_at 2 --stop 2s --address $ADDRESS ) &
+	sleep 10
+	fenced
+	link down
+	moved
+	sleep 10
+	is "$(wc -l <"$TMP/standby")" 2 "the runs of --standby"
 }
 
 story_spared() {

@@ -37,6 +37,7 @@ story() {
 
 story refused lives "wrong arguments, missing rights and a group without a key are refused"
 story spared lives "no panic while the keeper or its guard can stop the service"
+story standby lives "no panic if --standby takes longer than --stop"
 story alone lives "no panic at the only voter, even if its lease expires"
 story rtnl_running lives "no panic if a driver holds the network lock, and the keeper blocks"
 story rtnl_stopped lives "no panic if the keeper is asked to exit meanwhile"

@@ -614,7 +614,7 @@ machine_end() { netns_end "$1"; until_true client_link_up "$1"; }
 # floating IP address. Unlike in t_service, no fault excuses two nodes being active at once.
 address_storm() {
 	local i me=$BASHPID
-	KEEPER=holder_at RAFT_ET=100ms LOG_SIZE=8M
+	KEEPER=${KEEPER:-holder_at} RAFT_ET=100ms LOG_SIZE=8M
 	kinds_are "${ALL/netns/machine} frozen unguarded killed dead dead dead deposed deposed stopped all_killed cable"
 	rm -rf /run/raft
 	client_net_up
@@ -636,6 +636,17 @@ t_address() {
 	[ "$moves" -gt $((steps / 20)) ] || fail "the address has hardly moved"
 }
 long "an address: 3 nodes in trouble, and never two that answer" t_address 4
+tell
+
+# The hook records whether its node has the address. It takes 0.2 s, and fails in every fourth second.
+hooked_holder_at() {
+	holder_at "$@" --standby "ip -o addr | grep -c 10.88.0.100/ >>$TMP/standby; sleep 0.2; [ \$((\$(date +%s) % 4)) != 0 ]"
+}
+t_address_standby() {
+	KEEPER=hooked_holder_at t_address
+	is "$(sort -u "$TMP/standby")" 0 "the floating addresses that --standby has seen"
+}
+long "an address with --standby: never two that answer, and no hook beside the address" t_address_standby 4
 tell
 
 no_second_answer() { [ -z "$(output answered_twice)" ]; }
