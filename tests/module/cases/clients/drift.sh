@@ -123,20 +123,43 @@ t_drift_state() {
 }
 t "drift: a replica with another digest is reported and gives up the lead, but keeps running" t_drift_state
 
+notes_up() {
+	nsenter "--net=/run/netns/n$1" "$TOP/examples/notes.py" "$TMP/db$1" 8080 g 2>>"$TMP/said$1" &
+	replicas[$1]=$!
+	mark
+}
+notes_of() { ns "$1" curl -s '127.0.0.1:8080/list?after=0'; }
+
 t_drift_notes() {
-	local i
+	local i replicas=()
 	use_python_package
 	cluster g 3
-	for i in 1 2 3; do ns $i "$TOP/examples/notes.py" "$TMP/db$i" 8080 g 2>"$TMP/said$i" & done
+	for i in 1 2 3; do notes_up $i; done
 	printf 'key\0/add?text=pay+100\n' | ctl 1 propose -g g -q -
 	agree state 1 2 3
-	/usr/bin/python3 -c "import sqlite3; sqlite3.connect('$TMP/db3/notes.db').executescript(\"UPDATE notes SET text = 'pay 900'\")"
+	/usr/bin/python3 - <<-END
+		import sqlite3
+		sqlite3.connect("$TMP/db3/notes.db").executescript("UPDATE notes SET text = 'pay 900'")
+	END
 	within 70 verdict_is 3 drifted
 	mark
 	agree results 1 2
-	is "$(ns 3 curl -s '127.0.0.1:8080/list?after=0')" '[[1, "pay 900"]]' "the notes of node 3, which still serves"
+	is "$(notes_of 3)" '[[1, "pay 900"]]' "the notes of node 3, which still serves"
+
+	# The runbook's steps for a program with files of its own. A restart is not enough.
+	replica_down 3
+	notes_up 3
+	within 30 verdict_is 3 drifted
+	replica_down 3
+	raft_down g 3
+	mkdir "$TMP/aside"
+	mv "$TMP/db3" "$RAFT_DIR"/g.3*.snap.[01] "$TMP/aside"
+	raft_up g 3
+	notes_up 3
+	agree state 3
+	is "$(notes_of 3)" '[[1, "pay 100"]]' "the notes after the repair"
 }
-t "drift: notes.py reports a row that was edited by hand" t_drift_notes
+t "drift: notes.py reports a row that was edited by hand, until its state is replaced" t_drift_notes
 
 t_drift_no_majority() {
 	local i replicas=() term
