@@ -101,6 +101,4 @@ void rko_sums_compare(struct raftko *r, struct rko_peer *p)
 		compare_at(r, p, p->note.index, p->note.sum);
 	else if (!p->waiting.run)
 		p->waiting = p->note;
-	/* In an idle group, the last comparison stays current. */
-	p->is_compared |= p->has_offset && p->index == reached && !rko_is_behind(r);
 }
