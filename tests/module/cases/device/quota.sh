@@ -85,16 +85,6 @@ t_quota_threads() {
 }
 t "blocked threads take a bounded share of the RAM, until a kill or a stop" t_quota_threads 2
 
-# cgroup_of BYTES: creates $cgroup with this memory limit. To run a command in the cgroup, prefix it
-# with "${limited[@]}".
-cgroup_of() {
-	echo +memory >/sys/fs/cgroup/cgroup.subtree_control || lacking um "memory controller"
-	cgroup=$(mktemp -d -p /sys/fs/cgroup)
-	echo "$1" >"$cgroup/memory.max"
-	# shellcheck disable=SC2016
-	limited=(sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$cgroup")
-}
-
 # All threads write at once, and their commands together exceed the machine's RAM.
 t_quota_cgroup() {
 	cgroup_of 64M
