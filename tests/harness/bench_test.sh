@@ -115,32 +115,60 @@ accepts "latency: a tie is no loss" published 'wan etcd read' 39.7 "${page[@]}"
 rejects "latency: a loss needs a reason" 'a peer wins wan api read' published 'wan etcd read' 39.5 "${page[@]}"
 rejects "latency: a loss must be on the page" 'differs' published 'cloud etcd large-1000K' 1 "${page[@]}"
 rejects "latency: an outdated plot" 'differs' published 'cloud etcd jitter-8' 9 --plot Documentation/performance/latency.svg
-# drawn SYSTEM: reports a draw of one load. Each system has two bursts of 2 ms, but one of SYSTEM's
-# stalls for 96 ms.
+# drawn SYSTEM: reports a draw of one load, whose ideal is 1.13 ms. Each system has two bursts of
+# 1.2 ms, but one of SYSTEM's stalls for 57.6 ms.
 drawn() {
 	local way us part='{"done":1,"failed":0,"unknown":0,"max_ns":%s000,"quantiles_us":[%s]}'
 	for way in ko: api: etcd: libraft: libraft:zeroed-; do
-		us=2000
-		[ "${way%:*}" != "$1" ] || us=98000
-		printf '{"network":"n","system":"%s","load":"%sdrawn-x","parts":['"$part,$part"']}\n' \
-			"${way%:*}" "${way#*:}" 2000 2000 $us $us
+		us=1200
+		[ "${way%:*}" != "$1" ] || us=58800
+		printf '{"network":"draw-1-5","system":"%s","load":"%sdrawn-leader-thinkers-1-7304","parts":['"$part,$part"']}\n' \
+			"${way%:*}" "${way#*:}" 1200 1200 $us $us
 	done | sed "${EDIT:-}" >"$tmp/runs.jsonl"
-	tools/bench/latency_draw.py "$tmp"
+	tools/bench/latency_draw.py --peers 1 "$tmp"
 }
 accepts "draw: a stall of ours counts" drawn ko
 says '^raft.ko, libraft +0/0/1 +25.00 +0/0/1 +49.00'
+says 'thinkers-1-7304 +raft.ko +26.[5-7][0-9]$'
 accepts "draw: a stall of libraft is no win" drawn libraft
 says '^raft.ko, libraft +0/1/0 +1.00'
-EDIT='1s/"failed":0/"failed":1/' rejects "draw: a failed load" 'has failed: n x ko' drawn none
-plans_equal() { cmp <(tools/bench/latency_draw.py "$tmp" --plan "$1") <(tools/bench/latency_draw.py "$tmp" --plan "$2"); }
+says '^raft-etcd +1.0[5-7] +1.0[5-7] +1.0[5-7]$'
+says '^No load is above 1.5'
+EDIT='1s/"failed":0/"failed":1/' rejects "draw: a failed load" 'has failed: draw-1-5 leader-thinkers-1-7304 ko' drawn none
+planned() { tools/bench/latency_draw.py --plan "${@:3}" "$1" "$tmp" ${2:+"$2"}; }
+plans_equal() { cmp <(planned "$1") <(planned "$2"); }
 accepts "draw: a seed repeats its loads" plans_equal 1 1
 rejects "draw: another seed" differ plans_equal 1 2
+systems() { planned 1 "$@" | cut -d ' ' -f 2 | xargs; }
+accepts "draw: one cluster, without the peers" systems 3
+says '^ko api$'
+accepts "draw: with the peers" systems 3 --peers
+says '^ko api libraft etcd$'
+rejects "draw: an unknown cluster" 'is called 10' planned 1 10
 published_loads() {
-	tools/bench/latency_draw.py "$tmp" --plan 20270103 |
+	planned "$(grep -oP 'latency DRAW=\K\d+(?= PEERS)' Documentation/performance.rst)" '' --peers |
 		awk '$2 == "api" { for (i = 3; i <= NF; i++) print $1, substr($i, 7) }' |
 		diff - <(grep -o 'draw-[^"]*' Documentation/performance/draw.json)
 }
 accepts "draw: the published seed gives the published loads" published_loads
+
+# limits FIELDS LOAD REMOTE: prints the ideal and the floor in microseconds. The cluster has three nodes
+# and no jitter. A round trip and a write take 1 ms each, unless FIELDS says otherwise.
+limits() {
+	PYTHONPATH=tools/bench python3 -Bc "from latency_limits import *
+cluster = Cluster(3, 1000, 1000, 0, '10gbit', 1000, 0, 2000, 0, 1, 512, 1)._replace($1)
+print(*map(round, limits(cluster, Load('', $2), $3)))"
+}
+accepts "limits: a writer needs a round trip and a write" limits '' '"thinkers", 1, 8' False
+says '^2000 2000$'
+accepts "limits: on a follower, it needs another round trip" limits '' '"thinkers", 1, 8' True
+says '^3000 3000$'
+accepts "limits: five nodes need only the two near followers" limits 'nodes=5, far_trip=9000' '"thinkers", 1, 8' False
+says '^2000 2000$'
+accepts "limits: a large command crosses a slow uplink once" limits 'link="1gbit"' '"bursts", 1, 500000' False
+says '^62[01][0-9] 6200$'
+accepts "limits: a slow disk bounds a closed loop" limits 'mb_per_s=100' '"thinkers", 10, 50000' False
+says '^4[89][0-9]{2} 4890$'
 
 # compared FIELD RELEASED TODAY: reports a comparison of one load. RELEASED and TODAY hold the
 # values of that field in each module's runs.

@@ -5,7 +5,7 @@
 # with two CPUs. The host must be idle.
 #
 #   OUT=build/hold    hold.json, hold.rst
-#   SHORT=1           as in Documentation/performance.rst, about 25 minutes
+#   SHORT=1           as in Documentation/performance.rst, about 13 minutes
 #   SYSTEMS="ko libraft-rt etcd-rt libraft etcd"   -rt: real-time (ksoftirqd too), memory locked
 #   STORAGES="disk mem nvme stable"  STRESS="none busy fifo1 fifo50 leader50
 #   memory leadermem io leaderio flood fork"  HEARTBEATS="100 50 20 10 5 2 1"  in ms  SECONDS_EACH=5  TRIES=3
@@ -25,7 +25,7 @@ cd "$top"
 
 OUT=${OUT:-build/hold}
 if [ -n "${SHORT:-}" ]; then
-	: "${STORAGES:=nvme}" "${STRESS:=leader50 memory}" "${HEARTBEATS:=100}" "${TRIES:=10}" "${PARTS:=hold}"
+	: "${STORAGES:=nvme}" "${STRESS:=leader50}" "${HEARTBEATS:=100}" "${TRIES:=10}" "${PARTS:=hold}"
 fi
 : "${KERNEL:=stock}"
 [ "$KERNEL" != um ] || SYSTEMS=ko

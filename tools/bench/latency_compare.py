@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 from latency_draw import (CLUSTERS, ROLES, draw_cluster, draw_load, log_uniform,  # noqa: E402
-                          write_cluster)
+                          name_of, write_cluster)
 from rst import table  # noqa: E402
 
 MODULES = ("released", "today")
@@ -69,10 +69,10 @@ def draw_pausers(r: random.Random) -> str:
 
 
 def draw(r: random.Random) -> Cluster:
-    settings = draw_cluster(r) | {"write_times": draw_write_times(r)}
+    settings = draw_cluster(r)._asdict() | {"write_times": draw_write_times(r)}
     del settings["durable"]
     kinds = [r.choice(["one", "closed"]), "random", r.choice(["large", "burst"])]
-    return Cluster(settings, [*(draw_load(r, kind) for kind in kinds),
+    return Cluster(settings, [*(name_of(draw_load(r, kind)) for kind in kinds),
                               *(draw_pausers(r) for _ in range(3))])
 
 

@@ -19,7 +19,6 @@ run_with_seed() {
 compare_load() {
 	local n
 	cluster_up "$1" || return
-	[ "$leader" = 1 ] || { ctl "$leader" transfer g 1 &>/dev/null && nap 1.5 && leader=1; } || return
 	disks 0 "$iops" "$mb_per_s" && echo "$write_times" >"$MODEL/durable_us" || return
 	for ((n = 1; n <= jitter_seeds; n++)); do run_with_seed "$1" $((seed + n)) || return; done
 	cluster_down

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""Draws clusters and loads that nobody has tuned for, and compares the systems on them."""
+"""Draws clusters and loads that nobody has tuned for, and compares us with limits and peers."""
 
 import argparse
 import json
@@ -9,9 +9,12 @@ import random
 import shlex
 import statistics
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+from latency_limits import Cluster, Load, limits  # noqa: E402
+from latency_plan import PEER_OF, SYSTEMS  # noqa: E402
 from latency_results import merged  # noqa: E402
 from rst import table  # noqa: E402
 
@@ -27,23 +30,26 @@ ROLES = ["leader", "follower"]
 PAIRS = {"raft.ko, libraft": ("ko", "libraft"), "raft-etcd, etcd": ("api", "etcd"),
          "raft.ko, libraft on zeroed files": ("ko", "zeroed")}
 TIE = 1.1
+# A load is listed if it takes longer than this multiple of the ideal.
+SLOW = 1.5
 Z_99 = statistics.NormalDist().inv_cdf(0.99)
 
-# The mean and the p99 in milliseconds, by load and system.
+# The mean and the p99 in milliseconds, by load and system.  "SYSTEM limits" has the ideal and the
+# floor instead.
 Rows = dict[str, dict[str, list[float]]]
 
 
-def draw_cluster(r: random.Random) -> dict[str, object]:
-    """Variables of latency_guest.sh.  A disk's p99 is three to five times its median."""
+def draw_cluster(r: random.Random) -> Cluster:
+    """A disk's p99 is three to five times its median."""
     near, far = r.choice(ZONES)
     durable, iops, mb_per_s = r.choice(DISKS)
     fua = r.randrange(2)
     # A write and a flush vary separately, so each needs more spread for the same p99.
     sigma = 1000 * math.log(r.uniform(3, 5)) / Z_99 * (1 if fua else 1.3)
-    return {"nodes": r.choice([3, 3, 3, 5]), "round_trip": near, "far_trip": far,
-            "jitter": r.randint(10, 30), "link": r.choice(["1gbit", "10gbit", "10gbit"]),
-            "durable": durable, "iops": iops, "mb_per_s": mb_per_s, "sigma": int(sigma), "fua": fua,
-            "sector": r.choice([512, 4096]), "seed": r.randrange(1 << 16)}
+    return Cluster(nodes=r.choice([3, 3, 3, 5]), round_trip=near, far_trip=far,
+                   jitter=r.randint(10, 30), link=r.choice(["1gbit", "10gbit", "10gbit"]),
+                   durable=durable, iops=iops, mb_per_s=mb_per_s, sigma=int(sigma), fua=fua,
+                   sector=r.choice([512, 4096]), seed=r.randrange(1 << 16))
 
 
 def write_cluster(directory: Path, network: str, settings: dict[str, object]) -> None:
@@ -55,31 +61,46 @@ def log_uniform(r: random.Random, low: int, high: int) -> int:
     return int(math.exp(r.uniform(math.log(low), math.log(high))))
 
 
-def draw_load(r: random.Random, kind: str) -> str:
-    """The name has the parameters: see drawn() in latency_uneven.sh."""
+def draw_load(r: random.Random, kind: str) -> Load:
     size = log_uniform(r, 32 << 10, 1000 << 10) if kind == "large" else log_uniform(r, 100, 16384)
-    clients = 1 if kind in ("one", "large") else log_uniform(r, 5, 64)
+    n = 1 if kind in ("one", "large") else log_uniform(r, 5, 64)
+    pattern, period_ms = "thinkers", 0
     if kind == "random":
-        load = f"poisson-{log_uniform(r, 100, 2000)}"
+        pattern, n = "poisson", log_uniform(r, 100, 2000)
     elif kind in ("large", "burst"):
-        load = f"bursts-{r.choice([300, 1000, 3000, 7000])}-{clients}"
-    else:
-        load = f"thinkers-{clients}"
+        pattern, period_ms = "bursts", r.choice([300, 1000, 3000, 7000])
     # libraft needs a multiple of 8 bytes.
-    return f"{r.choice(ROLES)}-{load}-{size // 8 * 8}"
+    return Load(r.choice(ROLES), pattern, n, size // 8 * 8, period_ms)
 
 
-def plan(seed: int, directory: Path) -> None:
+def name_of(load: Load) -> str:
+    """The name has the parameters: see drawn() in latency_uneven.sh."""
+    period = f"-{load.period_ms}" if load.period_ms else ""
+    return f"{load.role}-{load.pattern}{period}-{load.n}-{load.size}"
+
+
+def draw(seed: int) -> Iterator[tuple[str, Cluster, list[Load]]]:
     r = random.Random(seed)
     for n in range(CLUSTERS):
-        network = f"draw-{seed}-{n}"
-        write_cluster(directory, network, draw_cluster(r))
-        loads = [f"drawn-{draw_load(r, kind)}" for kind in r.sample(KINDS, 3)]
-        mix = ["drawn-all-kubernetes"] * (n % 5 == 0)
+        cluster = draw_cluster(r)
+        yield f"draw-{seed}-{n}", cluster, [draw_load(r, kind) for kind in r.sample(KINDS, 3)]
+
+
+def plan(seed: int, numbers: list[str], peers: bool, directory: Path) -> None:
+    if unknown := set(numbers) - set(map(str, range(CLUSTERS))):
+        sys.exit(f"latency.sh: no cluster is called {min(unknown)}; try 0 to {CLUSTERS - 1}")
+    for n, (network, cluster, drawn) in enumerate(draw(seed)):
+        if numbers and str(n) not in numbers:
+            continue
+        write_cluster(directory, network, cluster._asdict())
+        loads = [f"drawn-{name_of(load)}" for load in drawn]
+        # This load has no model, so only a peer can judge it.
+        mix = ["drawn-all-kubernetes"] * (peers and n % 5 == 0)
         print(network, "ko", *loads)
-        print(network, "libraft", *loads, *(f"zeroed-{load}" for load in loads))
         print(network, "api", *loads, *mix)
-        print(network, "etcd", *loads, *mix)
+        if peers:
+            print(network, "libraft", *loads, *(f"zeroed-{load}" for load in loads))
+            print(network, "etcd", *loads, *mix)
 
 
 def read_run(directory: Path) -> Rows:
@@ -97,13 +118,39 @@ def read_run(directory: Path) -> Rows:
     return rows
 
 
+def add_limits(seed: int, rows: Rows) -> None:
+    """raft.ko's clients always run on the leader."""
+    for network, cluster, loads in draw(seed):
+        for load in loads:
+            if row := rows.get(f"{network} {name_of(load)}"):
+                local = limits(cluster, load, remote=False)
+                own = limits(cluster, load, remote=True) if load.role == "follower" else local
+                row["ko limits"] = [round(us / 1000, 3) for us in local]
+                row["api limits"] = [round(us / 1000, 3) for us in own]
+
+
+def over_limits(rows: Rows, system: str) -> dict[str, list[float]]:
+    """The mean latency of each load that has a model, over the ideal and over the floor."""
+    return {name: [row[system][0] / limit for limit in row[f"{system} limits"]]
+            for name, row in rows.items() if f"{system} limits" in row}
+
+
+def limits_summary(rows: Rows) -> str:
+    lines = []
+    for system in PEER_OF:
+        ideal, floor = zip(*over_limits(rows, system).values())
+        lines.append([SYSTEMS[system], f"{statistics.geometric_mean(ideal):.2f}",
+                      f"{max(ideal):.2f}", f"{statistics.geometric_mean(floor):.2f}"])
+    return table(["System", "Over the ideal", "Worst load", "Over the floor"], lines)
+
+
 def score(ratios: list[float]) -> list[str]:
     wins, losses = sum(x < 1 / TIE for x in ratios), sum(x > TIE for x in ratios)
     return [f"{wins}/{len(ratios) - wins - losses}/{losses}",
             f"{statistics.geometric_mean(ratios):.2f}"]
 
 
-def summary(rows: Rows) -> str:
+def peers_summary(rows: Rows) -> str:
     lines = []
     for title, (ours, peer) in PAIRS.items():
         mean, p99 = ([row[ours][i] / row[peer][i] for row in rows.values() if ours in row]
@@ -112,13 +159,34 @@ def summary(rows: Rows) -> str:
     return table(["Pair", "Mean: won/tied/lost", "Ratio", "p99: won/tied/lost", "Ratio"], lines)
 
 
-def report(directory: Path, record: bool) -> None:
-    rows = read_run(directory)
+def print_limits(rows: Rows) -> None:
+    ratios = {system: over_limits(rows, system) for system in PEER_OF}
+    print(table(["mean, ms", *(title for system in ratios
+                               for title in (system, "/ ideal", "/ floor"))], [
+        [name, *(f"{x:.2f}" for system in ratios
+                 for x in (rows[name][system][0], *ratios[system][name]))]
+        for name in ratios["ko"]]))
+    print(limits_summary(rows))
+    slow = [[name, SYSTEMS[system], f"{ideal:.2f}"] for system in ratios
+            for name, (ideal, _) in ratios[system].items() if ideal > SLOW]
+    print(table([f"Above {SLOW} of the ideal", "system", "/ ideal"], slow) if slow
+          else f"No load is above {SLOW} of the ideal.")
+
+
+def print_peers(rows: Rows) -> None:
     systems = ("ko", "libraft", "zeroed", "api", "etcd")
     print(table(["mean/p99, ms", *systems], [
         [name, *("/".join(f"{x:.2f}" for x in row.get(system, [])) for system in systems)]
         for name, row in rows.items()]))
-    print(summary(rows))
+    print(peers_summary(rows))
+
+
+def report(seed: int, directory: Path, peers: bool, record: bool) -> None:
+    rows = read_run(directory)
+    add_limits(seed, rows)
+    if peers:
+        print_peers(rows)
+    print_limits(rows)
     if record:
         lines = ",\n".join(f'  "{name}": {json.dumps(row)}' for name, row in rows.items())
         RECORD.write_text(f"{{\n{lines}\n}}\n", encoding="utf-8")
@@ -126,14 +194,17 @@ def report(directory: Path, record: bool) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("seed", type=int)
     parser.add_argument("directory", type=Path, help="for the clusters' settings and runs.jsonl")
-    parser.add_argument("--plan", type=int, metavar="SEED", help="print a line for each boot")
+    parser.add_argument("clusters", nargs="*", help="plan only these")
+    parser.add_argument("--plan", action="store_true", help="print a line for each boot")
+    parser.add_argument("--peers", action="store_true", help="add libraft and etcd")
     parser.add_argument("--record", action="store_true", help="also update draw.json")
     args = parser.parse_args()
-    if args.plan is None:
-        report(args.directory, args.record)
+    if args.plan:
+        plan(args.seed, args.clusters, args.peers, args.directory)
     else:
-        plan(args.plan, args.directory)
+        report(args.seed, args.directory, args.peers, args.record)
 
 
 if __name__ == "__main__":

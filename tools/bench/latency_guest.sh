@@ -38,10 +38,11 @@ wan) round_trip=40000 link=1gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arriv
 esac
 [[ $3 != blocks-* ]] || sector=4096
 # A request to etcd takes 20 ms to simulate, forty times as long as one to the module.
-samples=1500
+samples=1500 rounds=300 bursts=16
 [ "$system" != etcd ] || samples=400
-[[ $network != draw-* ]] || samples=200 KO_LOG=48M
-[[ $network != compare-* ]] || samples=500 KO_LOG=128M module=$2 system=ko
+[[ $network != draw-* ]] || samples=500 rounds=200 KO_LOG=160M
+# A comparison runs each load five times.
+[[ $network != compare-* ]] || samples=500 rounds=10 bursts=5 KO_LOG=128M module=$2 system=ko
 [ "$2" != released ] || RAFT_KO=${RAFT_RELEASED_KO:?}
 # A busy loop in Go's runtime stops simulated time. These short runs can do without its collector.
 [[ $network != draw-* ]] || export GOGC=off
@@ -88,6 +89,11 @@ machine_up() {
 	for i in "${NODES[@]}"; do node_up "$i" || return; done
 }
 
+# On uneven links, the order of the followers' ids must not depend on who wins the election.
+lead_on_first_node() {
+	[ "$leader" = 1 ] || { ctl "$leader" transfer g 1 &>/dev/null && nap 1.5 && leader=1; }
+}
+
 # The disks are infinitely fast until the nodes have made their files. The leadership can move while
 # the daemons of raft-etcd start.
 cluster_up() {
@@ -115,7 +121,8 @@ cluster_up() {
 	# raft.ko does not compact its log under these loads either.
 	[ "$system" != libraft ] || for i in "${NODES[@]}"; do libraft_ask "$i" low-latency >/dev/null || return; done
 	sync
-	"${system}_find_leader"
+	"${system}_find_leader" || return
+	[[ $system != @(ko|api) || ($1 != @($UNEVEN) && $network != compare-*) ]] || lead_on_first_node
 }
 
 cluster_down() {

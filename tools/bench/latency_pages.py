@@ -74,9 +74,10 @@ def with_tables(page: Path, versions: dict[str, str], record: Results) -> str:
         text = "".join([first, "|---" + "|--:" * (len(head) - 1) + "|\n", *rest])
         tables = {rf"^\|{head[0]}\|.*\n(.+\n)+": text}
     else:
+        draw = json.loads(latency_draw.RECORD.read_text(encoding="utf-8"))
         texts = (table(head, rows), other_loads(record), losses(record), renewals(record),
-                 sick_table(record),
-                 latency_draw.summary(json.loads(latency_draw.RECORD.read_text(encoding="utf-8"))))
+                 sick_table(record), latency_draw.limits_summary(draw),
+                 latency_draw.peers_summary(draw))
         tables = {rf"^=[= ]+\n{text.splitlines()[1].split('  ')[0]}  .*\n(.+\n)+": text
                   for text in texts}
     contents = page.read_text(encoding="utf-8")

@@ -12,6 +12,7 @@ NETWORKS = {"lan": "LAN", "cloud": "cloud", "wan": "WAN"}
 SYSTEMS = {"ko": "raft.ko", "libraft": "libraft", "api": "raft-etcd", "etcd": "etcd"}
 PEER_OF = {"ko": "libraft", "api": "etcd"}
 ALL = tuple(SYSTEMS)
+OURS = tuple(PEER_OF)
 ETCD_API = ("api", "etcd")
 LIBRARIES = ("ko", "libraft")
 NO_LIBRAFT = ("ko", "api", "etcd")  # It serves clients only on the leader.
@@ -79,6 +80,11 @@ def large(size: str, title: str, goals: dict[str, float]) -> dict[str, Load]:
                                   goals=goals)}
 
 
+def jitter(n: int, goals: dict[str, float]) -> dict[str, Load]:
+    load = only_on("cloud", f"{n} thinking writer{'s' * (n > 1)} with jitter", None, ALL)
+    return {f"jitter-{n}": dataclasses.replace(load, goals=goals)}
+
+
 def slow_followers(shortest_us: int, longest_us: int, goal: float) -> dict[str, Load]:
     title = f"16 writers pause up to {longest_us / 1000:g} ms, 8 ms followers"
     return {f"slow-followers-{shortest_us}-{longest_us}": only_on("lan", title, goal, ("ko",))}
@@ -104,8 +110,13 @@ LIFECYCLE = {
 }
 # The clients of these loads do not move in lock step.  The p99 of a burst is its duration.
 UNEVEN = {
-    **{f"jitter-{n}": only_on("cloud", f"{n} thinking writer{'s' * (n > 1)} with jitter", None, ALL)
-       for n in (1, 2, 8, 32, 128)},
+    **jitter(1, {}),
+    **jitter(2, {}),
+    **jitter(8, {}),
+    **jitter(32, {"cloud ko": 2.15, "cloud api": 2.15}),
+    **jitter(128, {}),
+    "bursts-300-32-4K": dataclasses.replace(only_on("cloud", "32 x 4 KiB together", 2.5, OURS),
+                                            goals={"cloud api": 2.5}),
     "bursts-1000-64-4K": only_on("cloud", "64 x 4 KiB each second", 6, ALL, "p99_ms"),
     # The goals are 20 % above libraft's figure, and just below etcd's.
     "bursts-2000-32-32K-fast": dataclasses.replace(
@@ -169,9 +180,10 @@ LOADS = {
     "large": only_on("wan", "256 KiB once a second", 44.7, LIBRARIES),
     **large("256K", "256 KiB", {"lan ko": 0.72, "lan api": 1.17, "cloud ko": 2.5, "cloud api": 3.8,
                                 "wan ko": 44.7, "wan api": 45.54}),
-    "large-300K": only_on("cloud", "300 KiB twice a second", None, ALL),
+    "large-300K": dataclasses.replace(only_on("cloud", "300 KiB twice a second", None, ALL),
+                                      goals={"cloud api": 2.6}),
     **large("1000K", "1,000 KiB", {"lan ko": 1.77, "lan api": 2.15, "cloud ko": 6.8,
-                                   "cloud api": 6.8, "wan ko": 55, "wan api": 60}),
+                                   "cloud api": 5.8, "wan ko": 55, "wan api": 60}),
     "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ETCD_API, "p99_ms"),
     "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ETCD_API),
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),

@@ -4,6 +4,9 @@
 # latency_uneven.sh - the loads of latency_guest.sh whose clients do not move in lock step, and the
 # links with jitter. The loads run on the node $client.
 
+# A longer row would take too long to simulate, or fill the log.
+ROW_COMMANDS=12800 ROW_BYTES=$((24 << 20))
+
 # Gives every second follower the round trip $far_trip. $jitter is the standard deviation of a
 # packet's delay, in percent. Packets stay in order, because the link has a rate.
 uneven_links() {
@@ -17,8 +20,13 @@ uneven_links() {
 }
 
 # pausers CLIENTS SHORTEST_US LONGEST_US SIZE [OPTION]: each writer pauses before its next command.
+# The writers share batches, so a p99 needs hundreds of rounds, or it is just the slowest batch.
 pausers() {
-	client_on "$client" propose -t "$1" --think="$2us-$3us" -s "$4" --warm-up $(($1 * 6)) -n $((samples + $1 * 6)) "${@:5}"
+	local count=$(($1 * rounds))
+	((count <= ROW_COMMANDS)) || count=$ROW_COMMANDS
+	((count * $4 <= ROW_BYTES)) || count=$((ROW_BYTES / $4))
+	((count >= samples)) || count=$samples
+	client_on "$client" propose -t "$1" --think="$2us-$3us" -s "$4" --warm-up $(($1 * 6)) -n $count "${@:5}"
 }
 
 # thinkers CLIENTS SIZE [OPTION]
@@ -30,13 +38,13 @@ poisson() { client_on "$client" propose -t 96 -r "$1" -s "$2" --random --warm-up
 # bursts PERIOD_MS CLIENTS SIZE [OPTION]: the peers' TCP keeps its window, and their idle time is
 # expensive to simulate, so they get a short period. It is no multiple of their heartbeat interval.
 bursts() {
-	local period=$1 load each
+	local period=$1 load each i LOAD_LIMIT=$((LOAD_LIMIT + $1 * bursts / 1000))
 	[[ $system == @(ko|api) ]] || period=123
 	load=(client_on "$client" propose --burst "${period}ms" -t "$2" -s "$3" "${@:4}")
-	[ "$system" = libraft ] || { "${load[@]}" --warm-up $(($2 * 3)) -n $(($2 * 5)); return; }
+	[ "$system" = libraft ] || { "${load[@]}" --warm-up $(($2 * 3)) -n $(($2 * bursts)); return; }
 	# libraft's bursts are reported one by one, so that the report can leave out its stalls.
 	"${load[@]}" -n $(($2 * 3)) >/dev/null || return
-	each=$(for _ in {1..5}; do "${load[@]}" -n "$2" --seed 1 || exit; done) || return
+	each=$(for ((i = 1; i <= bursts; i++)); do "${load[@]}" -n "$2" --seed $i || exit; done) || return
 	echo "{\"parts\":[${each//$'\n'/,}]}"
 }
 

@@ -262,7 +262,7 @@ static int overview(FILE *out)
 	      "  --random             with -r: Poisson arrivals, the same in every run\n"
 	      "  --pause T            without -r: a random pause with this mean before each\n"
 	      "  --think[=MIN-MAX]    without -r: a pause before each, default 20us-200us\n"
-	      "  --burst T            without -r: all clients at once, with this period\n"
+	      "  --burst T            without -r: all clients within 0.2 ms, with this period\n"
 	      "  --seed N             other random times; --json then adds quantiles\n"
 	      "  --warm-up N          propose, read: first so many that are not measured\n"
 	      "  --timeout T          propose, read: give up after this\n"
