@@ -10,6 +10,7 @@
 . "$TOP/tests/module/machines.sh"
 
 # Fewer heartbeats make the minutes between two checks cheaper to simulate.
+# shellcheck disable=SC2034 # read by raft_conf
 RAFT_ET=3s
 
 # replica I [OPTION...]: starts drifting.py on node I, with its output in $TMP/saidI.
