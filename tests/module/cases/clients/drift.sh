@@ -34,7 +34,7 @@ t_drift_results() {
 	for i in $(others 3 "$leader"); do replica "$i" --invalid reworded; done
 	seq 40 | propose g 1 -q
 	agree results 1 2 3
-	is "$(metric 1 state_compared_seconds)" "" "the age of a comparison of states, without a digest"
+	is "$(output metric 1 state_compared_seconds)" "" "the age of a comparison of states, without a digest"
 	scrape "$leader"
 	term=$(raft_get g 1 term)
 	index=$(ctl 1 propose -g g five)
@@ -290,7 +290,7 @@ t_drift_members() {
 	mark
 	agree results 1 2 3 4
 	agree state 1 2 3 4
-	is "$(cat "$TMP"/said?)" "" "the warnings"
+	is "$(output cat "$TMP"/said?)" "" "the warnings"
 
 	kill -USR1 "${replicas[4]}"
 	within 80 verdict_is 4 drifted
