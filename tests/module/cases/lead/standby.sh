@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2034 # raft_conf reads RAFT_ET
 # standby.sh - raftctl lead --standby.
 # machine: um
 
