@@ -8,7 +8,7 @@
 . "$TOP/tests/module/holders.sh"
 
 # Each hook logs its node. On node I, --standby first runs the commands in $TMP/standby.I.
-HOOKS=(--post-up "echo up\$NODE >>$TMP/ran"
+HOOKS=(--post-up "[ ! -e $TMP/slow.\$NODE ] || sleep 2; echo up\$NODE >>$TMP/ran"
 	--standby "touch $TMP/standby.\$NODE; . $TMP/standby.\$NODE; echo standby\$NODE >>$TMP/ran")
 
 # ran HOOKS WHEN: exactly these hooks have run since the last call, in this order.
@@ -127,9 +127,11 @@ t_standby_program() {
 	! hook_hangs || fail "--standby outlives its timeout"
 	until_true hook_hangs || fail "--standby is not retried"
 	in_standby : 2
+	touch "$TMP/slow.1"
 	kill "${keeper[2]}"
 	until_true has_address 1 || fail "the last node does not take the program"
-	! hook_hangs || fail "--standby runs beside the service"
+	sleep 0.5
+	! hook_hangs || fail "--standby runs beside --post-up"
 	reports 1 running
 	ran "up2 standby2 up1" "of the two moves"
 }
