@@ -80,3 +80,36 @@ t_source_not_local() {
 	done
 }
 t "routing chooses the source while the configured address is missing or tentative" t_source_not_local 2
+
+# second_network: also links machines 1 and 2 as 10.78.0.I and fd78::I.
+# On that link, machine 1 drops packets from the first network.
+second_network() {
+	local i
+	ip -n n1 link add eth1 type veth peer eth1 netns n2
+	for i in 1 2; do
+		ip -n n$i address add 10.78.0.$i/24 dev eth1
+		ip -n n$i address add fd78::$i/64 dev eth1 nodad
+		ip -n n$i link set eth1 up
+	done
+	ns 1 sysctl -qw net.ipv4.conf.all.rp_filter=1
+	drops 1 'iifname eth1 ip6 saddr fd77::2'
+}
+
+t_source_join_other_network() {
+	second_network
+	create --address 10.77.0.1
+	via=10.78.0.1 joins 2 | grep 'at 10.77.0.2:7000'
+	wipe 1 2
+	create --address fd77::1
+	via=fd78::1 joins 2 | grep 'at .fd77::2.:7000'
+}
+t "a machine can join through the leader's address on another network" t_source_join_other_network 2
+
+t_source_join_firewall() {
+	second_address 2
+	create --address 10.77.0.1
+	# Admit raftctl's own queries, which have the sender id 0xffffffff.
+	drops 1 'ip saddr 10.77.0.12 @th,192,32 != 0xffffffff'
+	joins 2 --address 10.77.0.2
+}
+t "a new node also asks to join from its configured address" t_source_join_firewall 2
