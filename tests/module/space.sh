@@ -26,10 +26,10 @@ snapshot_disk() {
 
 commands_of() { yes "$(printf "%0$1d" 0)"; }
 
-# fill_up I: node I proposes until not even a small command fits.
+# fill_up I [OPTION...]: node I proposes until not even a small command fits.
 fill_up() {
 	local size
-	for size in 60000 10; do refused 1 'log is full' propose g "$1" -q < <(commands_of $size); done
+	for size in 60000 10; do refused 1 'log is full' propose g "$1" -q "${@:2}" < <(commands_of $size); done
 }
 
 # rotate N I...: transfers leadership N times among these nodes, and updates $leader.

@@ -228,7 +228,7 @@ t_checks_state_machine() {
 	rm -rf /run/raft
 	cluster g 2
 	ctl "$leader" transfer g 1
-	quietly passes 1 --programs
+	succeeds_saying 'fewer than three voters' passes 1 --programs
 	unhealthy 1 1 'NEEDED' --may-stop --timeout 10m
 	for i in 3 4; do blank g $i; done
 	member 1 add-learner "$(where 4)"

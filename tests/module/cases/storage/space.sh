@@ -152,7 +152,8 @@ t_space_own_snapshot() {
 	for i in 2 3; do joins $i --log-size 4M; done
 	ns 1 "$RAFT_TOOLS/module-machine" declare stay &
 	shows 1 state_machine yes
-	fill_up 1
+	# Beside a state machine, propose waits for room until its timeout.
+	fill_up 1 --timeout 1s
 	sleep 15
 	is "$(raft_get g 1 role)" leader "the role while a snapshot is due"
 	shows 1 role follower
