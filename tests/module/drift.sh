@@ -17,13 +17,13 @@ within() {
 	took=$((SECONDS - began))
 }
 
-# verdict I: prints the condition of node I that concerns its replica, without the prefix.
-verdict() {
+# drift_verdict I: prints the condition of node I that concerns its replica, without the prefix.
+drift_verdict() {
 	local conditions
 	conditions=$(ctl "$1" show "${group:-g}" conditions) || return
 	[[ ! $conditions =~ replica_([a-z]+) ]] || echo "${BASH_REMATCH[1]}"
 }
-verdict_is() { [ "$(verdict "$1")" = "$2" ]; }
+verdict_is() { [ "$(drift_verdict "$1")" = "$2" ]; }
 
 # mark: only comparisons from now on count. Before the first call, all count.
 mark() { read -r marked _ </proc/uptime; }
@@ -42,7 +42,7 @@ compared() { local i; for i in "${@:2}"; do within 110 has_compared "$i" "$1"; d
 agree() {
 	local i
 	compared "$@"
-	for i in "${@:2}"; do is "$(output verdict "$i")" "" "the verdict of node $i"; done
+	for i in "${@:2}"; do is "$(output drift_verdict "$i")" "" "the verdict of node $i"; done
 }
 
 flip() { "$TOP/tests/module/progs/flip.py" "$@"; }

@@ -89,7 +89,7 @@ t_drift_leader_in_result() {
 	mark
 	for _ in 1 2 3; do ctl 1 propose -g g -q 1; nap 6; done
 	compared state 1 2 3
-	is "$(verdict "$leader") $(raft_get g 1 term)" "disagrees $term" "the leader's verdict, and the term"
+	is "$(drift_verdict "$leader") $(raft_get g 1 term)" "disagrees $term" "the leader's verdict, and the term"
 }
 t "drift: with equal states, results that name the leader do not move it" t_drift_leader_in_result
 
@@ -236,7 +236,7 @@ t_drift_alone() {
 	scrape 1
 	replica 1 --digest failing
 	sleep 20
-	is "$(ctl 1 propose -g g --result 1) $(verdict 1)$(cat "$TMP/said1")" "1 " "the result, and any complaint"
+	is "$(ctl 1 propose -g g --result 1) $(drift_verdict 1)$(cat "$TMP/said1")" "1 " "the result, and any complaint"
 	minutes=70 alert_quiet 1 RaftReplicaNotCompared
 }
 t "drift: a group of one node takes no digest, and raises no alarm" t_drift_alone 1
