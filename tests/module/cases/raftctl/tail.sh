@@ -163,6 +163,27 @@ t_tail_new_in_election() {
 }
 t "tail --last 0 prints a command that was proposed during an election" t_tail_new_in_election
 
+# The reader is paused between two attempts at its barrier, so the command is sure to overtake it.
+t_tail_new_overtakes() {
+	cluster g 3
+	ctl "$leader" transfer g 3
+	ctl 3 propose -g g -q old
+	pull 2
+	ctl 3 down g --no-transfer
+	follows out --last 0 --count 1
+	sleep 0.5
+	kill -STOP $reader
+	sleep 2
+	mend 2
+	ctl 2 propose -g g -q first
+	kill -CONT $reader
+	sleep 2
+	ctl 2 propose -g g -q later
+	wait $reader
+	is "$(<"$TMP/out")" first "the first command"
+}
+t "... also if that command is committed before the reader's barrier" t_tail_new_overtakes
+
 # new_only_after PAUSE: node 1 is cut off while the others commit, and for PAUSE after tail's start.
 new_only_after() {
 	pull 1
