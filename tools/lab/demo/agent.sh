@@ -22,8 +22,8 @@ prepare() {
 	# machine.sh never syncs these files, and a power-off can leave them filled with zeros.
 	rm -f "$TMP"/node*.fstab
 	if [ $# = 1 ]; then
-		lab_node_up "$1" || return
-		ns() { shift; "$@"; }
+		# The helpers enter a node's network namespace by its name.
+		lab_node_up "$1" && ip netns attach "n$1" $$ || return
 	else
 		lab_net_up $# || return
 	fi
