@@ -111,7 +111,8 @@ def with_mistakes(folder: str, found: list[Mistake]) -> dict[pathlib.Path, str]:
     for m in found:
         made = f'(raft_mutant && !__builtin_strcmp(raft_mutant, "{m.name}"))' if in_module else "1"
         for old, new in m.changes:
-            search, text = split(old, new)
+            # As a single character, MISTAKE cannot share its first or last letters with old.
+            search, text = split(old, new.replace("MISTAKE", "\0"))
             hits = [(p, hit) for p in texts for hit in search.finditer(texts[p])]
             if len(hits) != 1:
                 fail(m.where, f"{folder} must have this text once, not {len(hits)} times: "
@@ -119,7 +120,7 @@ def with_mistakes(folder: str, found: list[Mistake]) -> dict[pathlib.Path, str]:
                                      f"{texts[p].count(chr(10), 0, hit.start()) + 1}"
                                      for p, hit in hits))
             path, hit = hits[0]
-            text = text.replace("MISTAKE", made) + "\n" * hit[1].count("\n")
+            text = text.replace("\0", made) + "\n" * hit[1].count("\n")
             # What is put in one place: whole statements stand before an "if".
             part = not text.rstrip().endswith((";", "}"))
             edits.setdefault(path, []).append((*hit.span(1), part, text))
