@@ -208,6 +208,8 @@ t_drift_not_compared() {
 
 	# With a new version of the digest, only the results are compared.
 	kill -USR1 "${replicas[3]}"
+	# A replica takes no second digest at the same index.
+	ctl 1 propose -g g -q 1
 	for i in 1 2; do replica $i --digest quick --version 2; done
 	agree state 1 2
 	nap 15
