@@ -32,6 +32,7 @@ store_plain() {
 	raft_level plain 1 2 3
 	{ lines late 3; echo once; printf '%09000d\n' 7; } >"$EXPECTED/commands"
 	back_up plain
+	ctl 1 member list plain | cut -f3 >"$EXPECTED/members"
 	ctl 4 join plain 10.77.0.1 --token-file "$KEPT/plain.token"
 	ctl 4 leave plain
 }
@@ -66,6 +67,14 @@ store_total() {
 	END
 	replica 1 <<<'print(int(node.propose(b"0")))' >"$EXPECTED/total"
 	back_up total
+}
+
+# A mount point cannot be renamed, so the command stops after it has moved the configuration.
+store_unfinished_leave() {
+	ctl 4 join total 10.77.0.1 --token-file "$KEPT/total.token"
+	ns 4 mount --bind /var/lib/raft/total.log{,}
+	refused 3 'not finished leaving' ctl 4 leave total
+	test -e "$TMP/node4/etc/total.leaving"
 }
 
 # writes I DIGIT: every kind of write. Keys and values are base64, as any word of four letters is.
@@ -128,6 +137,7 @@ t_freeze() {
 	machines_up
 	store_plain
 	store_total
+	store_unfinished_leave
 	store_etcd
 	store_service
 	for group in plain total store web; do

@@ -103,6 +103,14 @@ stays_away() {
 	rm "$TMP"/node4/etc/plain.{conf,key}
 }
 
+# Machine 4 was interrupted while it left the group "total".
+finishes_leaving() {
+	refused 1 'repeat raftctl leave total' ctl 4 join total 10.77.0.1 --token-file "$KEPT/total.token"
+	ctl 4 leave total
+	test ! -e "$TMP/node4/etc/total.leaving"
+	ls "$TMP"/node4/{etc/total.left-*/total.conf,lib/total.left-*/total.log}
+}
+
 t_whole() {
 	local file i
 	thaw
@@ -114,6 +122,7 @@ t_whole() {
 	for i in 1 2 3; do ! has_group store || until_true stores_newest_format $i; done
 	! has_group store || group=store agree state 1 2 3
 	! grep -qs ^left "$TMP/node4/lib/plain.place" || stays_away
+	[ ! -e "$TMP/node4/etc/total.leaving" ] || finishes_leaving
 	[ -e "$KEPT/plain.token" ] || return 0
 	ctl 4 join plain 10.77.0.1 --token-file "$KEPT/plain.token"
 	has_plain 4
@@ -134,6 +143,13 @@ t_member_down() {
 	has_store 1
 }
 
+# Reinstalled machines know each other only from the members that the backup names.
+refuses_second_restore() {
+	rm -rf "$TMP"/node[12]/{etc,lib}/*
+	ctl 1 restore plain "$KEPT/plain.backup"
+	refused 1 "old member at $(head -n 1 "$EXPECTED/members") " ctl 2 restore plain "$KEPT/plain.backup"
+}
+
 t_backups() {
 	local group
 	thaw
@@ -143,6 +159,7 @@ t_backups() {
 	has_total 4
 	daemon_up 4
 	has_store 4
+	[ ! -e "$EXPECTED/members" ] || refuses_second_restore
 }
 
 # shellcheck disable=SC2046
