@@ -77,23 +77,4 @@ def test_the_data_of_0_11_opens():
     data_opens(OF_0_11)
 
 
-def test_beside_0_11():
-    group = raftko.TestGroup(3)
-    old = OF_0_11.Database(Path("old"), group.node(1))
-    new = TODAY.Database(Path("new"), group.node(2))
-    group.cut(3)
-    with old.node, new.node:
-        assert write_all(old, "old") == write_all(new, "old")
-        assert write_all(new, "new") == write_all(old, "new")
-        new.node.snapshot()
-        notes = listing(new)
-        assert notes == listing(old) and len(notes) == 7
-    group.heal(3)
-    # After a rollback, 0.11 opens today's database and snapshot.
-    for folder, n in ("new", 2), ("empty", 3):
-        database = OF_0_11.Database(Path(folder), group.node(n))
-        with database.node:
-            assert listing(database) == notes
-
-
 main(globals())

@@ -8,8 +8,8 @@ t_upgrade_check() {
 	machines 1
 	at 1 'raftctl create demo --log-size 1M --force >/dev/null'
 	upgrade_check
-	install -D /dev/stdin "$TMP/old/raftctl" <<<$'#!/bin/sh\necho "raftctl 0.10+20270104.120000.gc954911e, interface version 7"'
-	fails_with 'From 0.10 or earlier' upgrade_check "PATH=$TMP/old:\$PATH"
+	install -D /dev/stdin "$TMP/old/raftctl" <<<$'#!/bin/sh\necho "raftctl 0.11+20270105.120000.gaa3aa06e, interface version 7"'
+	fails_with 'From 0.11 or earlier' upgrade_check "PATH=$TMP/old:\$PATH"
 	at 1 'systemctl stop raft.target; raftctl down --all'
 	upgrade_check "PATH=$TMP/old:\$PATH"
 }

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: GPL-2.0
+# corrected-0.12.sed - edits to the tests of 0.12, for the changes that releases.rst lists.
+
+# An old module must now be upgraded to 0.12 first, and needs its own raftctl for a backup.
+s/'module is older than 0.11\.\*install 0.11 first'/'module is older than 0.12.*install 0.12 first'/
+/^is .*'older than'.* but not by backup"$/s/ 0 "\.\.\. but not by/ 1 "... also by/
+s/'backup of this module needs the raftctl of 0.10' (.*) "\.\.\. unless it/'older than 0.12' \1 "... also if it/
