@@ -3,7 +3,7 @@
  * apply.c - applying committed entries in log order.
  *
  * Each command is either applied or dropped as a duplicate (dedup.c, client_session.c), and all
- * replicas make the same decision. An applied configuration becomes the configuration recorded in
+ * nodes make the same decision. An applied configuration becomes the configuration recorded in
  * later snapshots. Applying an entry also completes the local proposal or membership request that
  * was waiting for it.
  */

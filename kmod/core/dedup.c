@@ -3,9 +3,9 @@
  * dedup.c - deduplication of retransmitted proposals.
  *
  * The node on which a command is proposed is its origin. The dedup table records the last applied
- * proposal of each origin. All replicas apply the same entries, so they have the same table and
+ * proposal of each origin. All nodes apply the same entries, so they have the same table and
  * drop the same duplicates. For that reason this file must use the applied configuration, never the
- * current one, which may differ between replicas.
+ * current one, which may differ between nodes.
  *
  * A removed node keeps its record, because it may be added again without restarting. When the table
  * is full, the least recently used record of a non-member is evicted. A node whose record was

@@ -9,7 +9,7 @@
  * after a loss or a change of leader (forward.c).
  *
  * Duplicates are harmless, because only an origin's next serial is accepted (raft_dedup_is_next()).
- * The leader checks this before appending, and every replica checks it before applying. It is
+ * The leader checks this before appending, and every node checks it before applying. It is
  * therefore enough to remember each origin's last applied proposal, in its dedup record, and each
  * origin's commands stay in order (pitfall 60).
  *

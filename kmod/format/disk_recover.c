@@ -39,7 +39,7 @@
  *
  * Only one kind of damage looks like a torn write: damage to the last write before a crash, if no
  * hard state was written afterwards.  To keep that window short, the writer stores the durable
- * index in a hard state within RAFT_WAL_NOTE_MS, and at a clean close.
+ * index in a hard state within RAFT_WAL_REFRESH_MS, and at a clean close.
  *
  * Once the ring has wrapped, records from the previous lap follow the tail.  Their checksums are
  * valid, but their indexes are below the base and their lap number is too low.  They are ignored as

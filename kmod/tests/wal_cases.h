@@ -578,7 +578,7 @@ static void wal_durable_index(struct wal_env *env)
 	while (wal_case_writes(env) == writes && time_before(jiffies, end))
 		msleep(20);
 	/* An idle log stores its durable index only once. */
-	msleep(2 * RAFT_WAL_NOTE_MS + 200);
+	msleep(2 * RAFT_WAL_REFRESH_MS + 200);
 	CASE_EXPECT(env, wal_case_writes(env) == writes + 1);
 	CASE_EXPECT(env, wal_case_corrupt_and_crash(env, 10) == 0);
 	CASE_EXPECT(env, env->loaded == 9 && !env->boot.torn);
@@ -586,7 +586,7 @@ static void wal_durable_index(struct wal_env *env)
 	/* Under load, storing the durable index costs at most one extra write per second. */
 	writes = wal_case_writes(env);
 	begin = jiffies;
-	end = begin + msecs_to_jiffies(3 * RAFT_WAL_NOTE_MS + 200);
+	end = begin + msecs_to_jiffies(3 * RAFT_WAL_REFRESH_MS + 200);
 	for (i = 10; i <= 600 && time_before(jiffies, end); i++) {
 		wal_case_append(env, core, i);
 		CASE_EXPECT(env, wal_case_wait(env));
@@ -594,7 +594,7 @@ static void wal_durable_index(struct wal_env *env)
 	}
 	writes = wal_case_writes(env) - writes - (i - 10);
 	CASE_EXPECT(env, writes >= 1 &&
-		    writes <= jiffies_to_msecs(jiffies - begin) / RAFT_WAL_NOTE_MS + 1);
+		    writes <= jiffies_to_msecs(jiffies - begin) / RAFT_WAL_REFRESH_MS + 1);
 }
 
 /*

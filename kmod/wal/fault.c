@@ -169,7 +169,7 @@ void raft_wal_crash(struct raft_wal *wal, bool torn)
 	/* The scrub is a reader, and may still wake the worker. */
 	raft_wal_wait_readers(wal);
 	kthread_cancel_delayed_work_sync(&wal->work);
-	kthread_cancel_delayed_work_sync(&wal->note);
+	kthread_cancel_delayed_work_sync(&wal->refresh);
 	kthread_destroy_worker(wal->worker);
 	if (torn && !wal->error)
 		write_half(wal);

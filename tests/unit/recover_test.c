@@ -265,13 +265,13 @@ static void refuse_test(void)
 	damage(3);
 	ok(is_refused("damaged at index 3,"), "damaged in the middle");
 	make("--size 1M");
-	ok(is_refused("not one entry"), "no entry");
+	ok(is_refused("has no entries"), "no entry");
 	ok(!run(": >%s; truncate -s 2M %s", from, from) && is_refused("not a raft log"),
 	   "not a log");
 	unlink(from);
 	ok(is_refused("No such file"), "not there");
 	make("--size 1M --log 1,1c --members 3=10.0.0.3:1,1=10.0.0.1:1");
-	ok(is_refused("index 2,.*illegible"), "a configuration that is illegible");
+	ok(is_refused("index 2,.*cannot be decoded"), "a malformed configuration");
 	ok(run("%s/raftdump --check %s >/dev/null 2>&1", bin, from) == 2,
 	   "raftdump finds it too");
 	make("--size 2M --log 1x3900");

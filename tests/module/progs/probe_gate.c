@@ -131,15 +131,15 @@ int probe_survivors(char **argv)
 {
 	int fd = attach(argv[0], O_RDWR), root = open("/sys/fs/cgroup", O_RDONLY);
 
-	CHECK(raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, fd) == -EINVAL);
-	CHECK(raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, -1) == -EINVAL);
+	CHECK(raft_ioc_survivors(fd, fd) == -EINVAL);
+	CHECK(raft_ioc_survivors(fd, -1) == -EINVAL);
 	CHECK(raft_ioc_fit(fd, RAFT_FIT_SURVIVORS | RAFT_FIT_YES, root) == -EINVAL);
-	CHECK(raft_ioc_fit(attach(argv[0], O_RDONLY), RAFT_FIT_SURVIVORS, root) == -EBADF);
+	CHECK(raft_ioc_survivors(attach(argv[0], O_RDONLY), root) == -EBADF);
 	CHECK(!has_survivors(fd));
-	CHECK(!raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, root) && has_survivors(fd));
+	CHECK(!raft_ioc_survivors(fd, root) && has_survivors(fd));
 	CHECK(!has_survivors(attach(argv[1], O_RDONLY)));
-	CHECK(!raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, open(argv[2], O_RDONLY)) && !has_survivors(fd));
-	CHECK(!raft_ioc_fit(fd, RAFT_FIT_SURVIVORS, root));
+	CHECK(!raft_ioc_survivors(fd, open(argv[2], O_RDONLY)) && !has_survivors(fd));
+	CHECK(!raft_ioc_survivors(fd, root));
 	return 0;
 }
 

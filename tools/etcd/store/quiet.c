@@ -108,7 +108,7 @@ void quiet_note_erased(struct store *s, const struct key_value *tombstone, bool 
 struct proof {
 	const struct watch *watch;
 	int64_t compacted, *budget;
-	struct version **survivor;
+	struct version **kept_put;
 };
 
 /*
@@ -124,27 +124,27 @@ static bool is_harmless(void *proof, struct version *v)
 	if (v->kv.mod_revision > p->compacted)
 		return true;
 	if (v->kv.mod_revision != p->watch->revision || v->deleted || p->watch->prev_kv ||
-	    *p->survivor)
+	    *p->kept_put)
 		return false;
-	*p->survivor = v;
+	*p->kept_put = v;
 	return true;
 }
 
 /*
  * Is it certain that the range of @w had no event from @w->revision up to the compacted revision,
- * except for a put at @w->revision? Sets @survivor to that put, or to NULL. Subtracts the work from
+ * except for a put at @w->revision? Sets @kept_put to that put, or to NULL. Subtracts the work from
  * @budget.
  */
 bool quiet_until_compaction(const struct store *s, const struct watch *w,
-			    struct version **survivor, int64_t *budget)
+			    struct version **kept_put, int64_t *budget)
 {
-	struct proof p = { w, s->compacted, budget, survivor };
+	struct proof p = { w, s->compacted, budget, kept_put };
 	const struct key_walk walk = {
 		w->key, w->range_end, w->revision, .visit = is_harmless, .context = &p
 	};
 	const struct version *v;
 
-	*survivor = NULL;
+	*kept_put = NULL;
 	if (!s->resumable || w->revision < s->resumable || !versions_walk(s, &walk))
 		return false;
 	/*

@@ -75,7 +75,7 @@ bool ctl_discard_is_shared(const char *name, const char *path)
 }
 
 /* Has this machine left the group @name, and started no node of that name since? */
-bool ctl_discard_is_noted(const char *name)
+bool ctl_has_left(const char *name)
 {
 	struct ctl_place place;
 	struct raft_conf conf;

@@ -146,7 +146,7 @@ int join_wait_leader(const struct join *j);
  * @storage: its log and snapshots
  * @place: the contents of its NAME.place file before this run, if any
  * @new_keys: path of the key file if this run has created it, or empty
- * @new_notes: paths of the two .place files if this run creates them, or empty
+ * @new_places: paths of the two .place files if this run creates them, or empty
  * @enabled: its unit is enabled
  * @was_enabled: its unit was already enabled before this run
  * @reclaimed: the group already had this member, which has lost its disk
@@ -158,7 +158,7 @@ struct join_node {
 	struct node_storage storage;
 	struct ctl_place place;
 	char new_keys[PATH_MAX];
-	char new_notes[2][PATH_MAX];
+	char new_places[2][PATH_MAX];
 	bool enabled;
 	bool was_enabled;
 	bool reclaimed;

@@ -175,27 +175,27 @@ static bool is_outdated(const struct join *j, const struct join_node *n)
 }
 
 /* Save the state of the .place files for a rollback, because the start will overwrite them. */
-static void notes_remember(struct join_node *n)
+static void places_remember(struct join_node *n)
 {
 	ctl_place_read_own(&n->conf, &n->place);
-	ctl_state_path(n->conf.name, ".place", n->new_notes[0]);
-	setup_path(n->conf.name, ".place", n->new_notes[1]);
-	for (size_t i = 0; i < ARRAY_SIZE(n->new_notes); i++)
-		if (!access(n->new_notes[i], F_OK))
-			*n->new_notes[i] = '\0';
+	ctl_state_path(n->conf.name, ".place", n->new_places[0]);
+	setup_path(n->conf.name, ".place", n->new_places[1]);
+	for (size_t i = 0; i < ARRAY_SIZE(n->new_places); i++)
+		if (!access(n->new_places[i], F_OK))
+			*n->new_places[i] = '\0';
 }
 
-static void new_notes_remove(const struct join_node *n)
+static void new_places_remove(const struct join_node *n)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(n->new_notes); i++)
-		if (*n->new_notes[i])
-			unlink(n->new_notes[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(n->new_places); i++)
+		if (*n->new_places[i])
+			unlink(n->new_places[i]);
 }
 
 static int start_over(struct join *j, const struct join_node *n)
 {
 	join_node_enable_undo(n);
-	new_notes_remove(n);
+	new_places_remove(n);
 	if (!storage_has_snapshot(&n->storage))
 		join_node_discard(n);
 	if (!j->args.address && !raft_addr_is_local(&j->listen))
@@ -210,7 +210,7 @@ static int node_start(struct join *j, struct join_node *n)
 	bool needs_list = replaces(j) || (!plan->has_entries && j->args.role == RAFT_JOIN_WITNESS);
 	int code = join_node_keys(j, n);
 
-	notes_remember(n);
+	places_remember(n);
 	j->args.up.boot = plan->start == START_LAST_LOG && j->args.up.named && !j->args.up.log;
 	if (!code && plan->start != START_NOTHING)
 		code = ctl_up_conf(&n->conf, &j->args.up);
@@ -247,7 +247,7 @@ static void start_undo(const struct join *j, const struct join_node *n)
 	if (j->plan->undo == UNDO_STOP ||
 	    (j->plan->undo == UNDO_DISCARD &&
 	     !ctl_identity_at(log, n->conf.group_id, n->conf.node)))
-		new_notes_remove(n);
+		new_places_remove(n);
 	if (*n->new_keys)
 		unlink(n->new_keys);
 }

@@ -56,7 +56,7 @@ void leave_services_warn(const struct leave *l);
 int leave_units_disable(const struct leave *l);
 
 /* leave_files.c */
-int leave_files_note(struct leave *l);
+int leave_files_record(struct leave *l);
 int leave_files_move(const struct leave *l);
 
 #endif /* _RAFTCTL_LEAVE_H */

@@ -41,7 +41,7 @@ static char *aside_path(const struct leave *l, const char *path, char aside[ASID
 }
 
 /* Record durably in NAME.place that the node has left. */
-int leave_files_note(struct leave *l)
+int leave_files_record(struct leave *l)
 {
 	char conf[PATH_MAX], aside[ASIDE_MAX];
 	struct ctl_place last;
@@ -55,7 +55,7 @@ int leave_files_note(struct leave *l)
 	ctl_place_store(l->name, &l->place);
 	if (ctl_place_read_own(&l->conf, &last) && last.left == l->place.left)
 		return CTL_OK;
-	ctl_warn("%s: cannot note in %s.place that the node has left", l->name, l->name);
+	ctl_warn("%s: cannot record in %s.place that the node has left", l->name, l->name);
 	return CTL_FAILED;
 }
 
@@ -141,7 +141,7 @@ static int storage_move(const struct leave *l, const struct raft_conf *conf, con
  * Also move the log with which the node last ran. It differs from the configured log after raftctl
  * up --log, or after a change of the Log setting.
  */
-static int noted_log_move(const struct leave *l)
+static int last_log_move(const struct leave *l)
 {
 	if (ctl_is_same_file(l->place.log, l->storage.path[0]) ||
 	    !ctl_identity_at(l->place.log, l->conf.group_id, l->conf.node))
@@ -183,7 +183,7 @@ static void note_copy(const struct leave *l, const char *path)
 static int others_move(const struct leave *l)
 {
 	char path[PATH_MAX];
-	int code = noted_log_move(l) ?: storage_move(l, &l->conf, l->storage.path[0]) ?:
+	int code = last_log_move(l) ?: storage_move(l, &l->conf, l->storage.path[0]) ?:
 		   draft_move(l, ".creating") ?: draft_move(l, ".recovering");
 
 	if (code || (!ctl_overrides_path(&l->conf, path) && file_move(l, path)))

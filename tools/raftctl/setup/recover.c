@@ -36,36 +36,37 @@ struct recovery {
 	struct raft_ioc_member self;
 	struct node_storage old;
 	bool foreign_snapshots;
-	struct survivor survivor;
+	struct salvage salvage;
 };
 
 static void warning_print(const struct recovery *r)
 {
-	const struct survivor *s = &r->survivor;
-	char id[32] = "";
+	const struct salvage *s = &r->salvage;
+	char id[40] = "";
 
 	if (r->id)
-		snprintf(id, sizeof(id), " 0x%016jx,", (uintmax_t)r->id);
+		snprintf(id, sizeof(id), " with the Id 0x%016jx", (uintmax_t)r->id);
 	fprintf(stderr,
 		"%s: node %u, %s:\n"
-		"  the last entry is %llu, of term %llu; up to %llu committed for certain%s\n"
-		"  what was dropped from the log: %s\n"
-		"This makes a NEW group of them,%s whose only voter is this node.\n"
-		"Do it only if a majority of the old group is gone for good.\n"
-		"  LOST     commands that were acknowledged and that only nodes have which are\n"
-		"           gone.  Nobody can tell whether there are any.\n"
-		"  KEPT     entries above index %llu were perhaps never acknowledged; from now\n"
-		"           on they are committed.\n"
-		"  FENCED   other members of the old group do not belong to the new one.  Stop\n"
-		"           those that live, and discard their configurations and logs.\n"
-		"Recover only ONE survivor, and join the other machines: each recovery makes\n"
-		"another group.  Take the survivor whose last entry has the highest term, then\n"
-		"the one with most entries: raftdump --check shows both.\n",
+		"  the last entry is %llu, of term %llu; entries up to %llu are known to be committed\n"
+		"%s%s"
+		"This creates a NEW group%s from these entries.\n"
+		"This node is its only voter.  Go on only if a majority of the old group is\n"
+		"lost for good.\n"
+		"  LOST     Acknowledged commands that never reached this node.  There is no\n"
+		"           way to tell whether there are any.\n"
+		"  KEPT     Entries above index %llu become committed, although they may never\n"
+		"           have been acknowledged.\n"
+		"  FENCED   The other members of the old group do not belong to the new one.\n"
+		"           Stop any that still run, and discard their configurations and logs.\n"
+		"Recover only ONE survivor, and join the other machines: each recovery creates\n"
+		"another group.  Choose the survivor whose last entry has the highest term, and\n"
+		"among those the highest index.  raftdump --check shows both.\n",
 		r->conf.name, r->conf.node, s->source.name,
 		(unsigned long long)s->source.info.last, (unsigned long long)s->last_term,
 		(unsigned long long)s->commit,
-		s->scan.torn ? ";\n  its last write was torn, it was never acknowledged" : "",
-		s->snapshot < 0 ? "nothing" : "is in its snapshot, which is taken over",
+		s->scan.torn ? "  its last write was torn, and so was never acknowledged\n" : "",
+		s->snapshot < 0 ? "" : "  the older entries are in its snapshot, which is kept\n",
 		id, (unsigned long long)s->commit);
 	if (s->members.n && !raft_member_of(&s->members, r->conf.node))
 		ctl_warn("%s: warning: node %u was removed from the group, or had not finished joining, and lacks all later commands: prefer a member or a backup",
@@ -80,7 +81,7 @@ static bool consent_ask(const char *name)
 
 	tty = fopen("/dev/tty", "r+");
 	if (!tty) {
-		ctl_warn("no terminal to ask, expected --yes-i-lost-the-majority");
+		ctl_warn("there is no terminal to ask for consent: add --yes-i-lost-the-majority");
 		return false;
 	}
 	fprintf(tty, "Type the name of the group, %s, to go on: ", name);
@@ -102,13 +103,13 @@ static bool consent_ask(const char *name)
 static int alone_check(const struct recovery *r)
 {
 	return setup_vacancy_check(&r->conf, r->listens ? r->self.port : 0,
-				   r->asks ? &r->survivor.members : NULL);
+				   r->asks ? &r->salvage.members : NULL);
 }
 
 /* Open the old files and ask for consent. Check again afterwards: old nodes may have returned. */
 static int consent_get(struct recovery *r)
 {
-	if (survivor_open(&r->survivor, &r->conf, &r->old, r->foreign_snapshots) || alone_check(r))
+	if (salvage_open(&r->salvage, &r->conf, &r->old, r->foreign_snapshots) || alone_check(r))
 		return CTL_FAILED;
 	warning_print(r);
 	if (r->consent)
@@ -120,7 +121,7 @@ static int source_check(const struct recovery *r)
 {
 	if (!ctl_group_runs(r->conf.name))
 		return r->log ? CTL_OK : last_log_check(&r->conf, r->old.path[0], LAST_LOG_READ);
-	ctl_warn("%s: runs here: raftctl down first", r->conf.name);
+	ctl_warn("%s: the node still runs here: run raftctl down first", r->conf.name);
 	return CTL_FAILED;
 }
 
@@ -221,7 +222,7 @@ static int conf_print(const struct create_files *files)
 static int write_beside(struct recovery *r, struct raft_conf *conf, const struct node_storage *to)
 {
 	const struct create_files files = { conf, r->self, to->path[0], { to->path[1] } };
-	struct restore_source *source = &r->survivor.source;
+	struct restore_source *source = &r->salvage.source;
 	u64 size = max(source->info.log_size, restore_size_needed(source));
 	bool has_snapshot = source->info.snapshot_index;
 	struct raft_logfile log;
@@ -240,7 +241,7 @@ static int write_beside(struct recovery *r, struct raft_conf *conf, const struct
 	if (!error && !raft_addr_is_local(&r->self))
 		ctl_warn("%s: warning: this machine lacks the address in Listen", conf->name);
 	if (!error) {
-		ctl_warn("%s: made %s%s%s, index %ju is the new configuration; above is its raft.conf(5)",
+		ctl_warn("%s: made %s%s%s; index %ju is the new configuration.  The output is its raft.conf(5)",
 			 conf->name, files.log, has_snapshot ? " and " : "",
 			 has_snapshot ? files.snapshot[0] : "", (uintmax_t)source->info.last + 1);
 		return CTL_OK;
@@ -265,7 +266,7 @@ static int recover_beside(struct recovery *r, const char *file)
 	if (raft_conf_load(&r->conf, file, r->node, stderr) || node_find(r))
 		return CTL_USAGE;
 	if (r->id == r->conf.group_id) {
-		ctl_warn("--id is that of the old group, expected another: it keeps the old members out");
+		ctl_warn("--id names the old group: choose a new Id, which keeps the old members out");
 		return CTL_USAGE;
 	}
 	while (!r->id)
@@ -303,10 +304,10 @@ static int group_create(struct recovery *r, bool in_place)
 	opt.name = r->conf.name;
 	opt.node = r->conf.node;
 	opt.inherited = &inherited;
-	rivals_note(&opt.rivals, &r->conf, &r->survivor.members);
+	rivals_note(&opt.rivals, &r->conf, &r->salvage.members);
 	/* For an in-place recovery, alone_check() has already listened for other nodes. */
 	opt.force |= in_place;
-	return restore_group(&r->survivor.source, opt);
+	return restore_group(&r->salvage.source, opt);
 }
 
 static int recover_create(struct recovery *r, const char *file)

@@ -33,7 +33,7 @@ struct restore_source {
 };
 
 /**
- * struct survivor - the files of a stopped node
+ * struct salvage - the files of a stopped node
  * @log: open for reading, and locked
  * @scan: the result of the first pass over @log
  * @snapshot: the snapshot that precedes the log, or -1
@@ -45,7 +45,7 @@ struct restore_source {
  * @members: the last configuration; empty if only the [Peer] sections name the members
  * @commit: entries up to here are known to be committed
  */
-struct survivor {
+struct salvage {
 	struct restore_source source;
 	struct raft_logfile log;
 	struct raft_disk_scan scan;
@@ -97,8 +97,8 @@ u64 restore_size_needed(const struct restore_source *source);
 bool restore_is_from_future(const struct restore_source *source);
 int restore_group(struct restore_source *source, struct create_options opt);
 
-/* survivor.c.  The files stay open and locked until the process exits. */
-int survivor_open(struct survivor *s, const struct raft_conf *conf,
+/* salvage.c.  The files stay open and locked until the process exits. */
+int salvage_open(struct salvage *s, const struct raft_conf *conf,
 		  const struct node_storage *files, bool foreign_snapshots);
 
 #endif /* _RAFTCTL_RESTORE_H */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * survivor.c - extracts the equivalent of a backup from a stopped node's files.
+ * salvage.c - extracts the equivalent of a backup from a stopped node's files.
  *
  * It chooses between log and snapshots as the kernel does at a start, but rejects any corruption,
  * and treats all entries as committed.
@@ -24,7 +24,7 @@
  * entry. @error is set if writing the new files has failed.
  */
 struct replay {
-	struct survivor *from;
+	struct salvage *from;
 	void *restore;
 	struct raft_image image;
 	int error;
@@ -34,17 +34,17 @@ static const char *open_text(int error)
 {
 	switch (error) {
 	case -EBUSY:
-		return "a group or another program uses it: raftctl down first";
+		return "in use by a group or another program: run raftctl down first";
 	case -ENXIO:
 		return "neither a regular file nor a block device";
 	case -EMEDIUMTYPE:
 		return "not a raft log";
 	case -ENODATA:
-		return "there is not one entry in it: nothing can be recovered";
+		return "the log has no entries, so nothing can be recovered";
 	case -EXDEV:
-		return "its snapshot is missing or of no use: take another survivor";
+		return "its snapshot is missing or unusable: take another survivor";
 	case -EOPNOTSUPP:
-		return "the log of a witness, it has no commands: take another survivor";
+		return "the log of a witness has no commands: take another survivor";
 	case -EPROTO:
 		return "the log was written in another format version";
 	case -ESTALE:
@@ -53,7 +53,7 @@ static const char *open_text(int error)
 	return strerror(-error);
 }
 
-static int scan_log(struct survivor *s, struct raft_disk_scan *scan, const char *label)
+static int scan_log(struct salvage *s, struct raft_disk_scan *scan, const char *label)
 {
 	int err;
 
@@ -68,12 +68,12 @@ static int scan_log(struct survivor *s, struct raft_disk_scan *scan, const char 
  * looks like a torn write. The scan would then silently drop entries that the operator was told
  * would be recovered.
  */
-static int scan_again(struct survivor *s, struct raft_disk_scan scan, const char *label)
+static int scan_again(struct salvage *s, struct raft_disk_scan scan, const char *label)
 {
 	return scan_log(s, &scan, label) ?: scan.tail.index != s->scan.tail.index ? -EIO : 0;
 }
 
-static int read_image(struct survivor *s)
+static int read_image(struct salvage *s)
 {
 	u32 len = min_t(u32, s->head.image, RAFT_SNAPSHOT_META);
 	u8 buf[RAFT_SNAPSHOT_META];
@@ -132,9 +132,9 @@ static int replay_state(void *ctx, u64 offset, const void *data, size_t len)
 	return r->error;
 }
 
-static int survivor_read(struct restore_source *source, void *restore)
+static int salvage_read(struct restore_source *source, void *restore)
 {
-	struct survivor *s = (struct survivor *)source;
+	struct salvage *s = (struct salvage *)source;
 	struct replay r = { s, restore, s->image };
 	int err = 0;
 
@@ -155,21 +155,21 @@ static int survivor_read(struct restore_source *source, void *restore)
 /* --- Checking ------------------------------------------------------------- */
 
 /* Returns -ECANCELED, which stands for an error that has been explained. */
-static int damaged(const struct survivor *s, u64 index, u64 pos, const char *why)
+static int damaged(const struct salvage *s, u64 index, u64 pos, const char *why)
 {
 	ctl_warn("%s: damaged at index %ju, byte %ju: %s; take another survivor%s", s->source.name,
 		 (uintmax_t)index, (uintmax_t)pos, why, s->scan.state.reach >= RAFT_REACH_NEW ?
-		 "; if there is none, raftctl up --lost-nothing first" : "");
+		 "; if there is none, run raftctl up --lost-nothing first" : "");
 	return -ECANCELED;
 }
 
 static int check_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
 	struct raft_membership members;
-	struct survivor *s = ctx;
+	struct salvage *s = ctx;
 
 	if (rec->type == RAFT_ENTRY_CONFIG && raft_membership_decode(&members, data, rec->len))
-		return damaged(s, rec->index, rec->pos, "configuration illegible");
+		return damaged(s, rec->index, rec->pos, "the configuration cannot be decoded");
 	if (rec->type != RAFT_ENTRY_COMMAND)
 		return stored_members_entry(&s->members, rec, data);
 	s->source.info.command_bytes += rec->len;
@@ -177,7 +177,7 @@ static int check_entry(void *ctx, const struct raft_disk_record *rec, const u8 *
 	return rec->len ? 0 : -EOPNOTSUPP;
 }
 
-static int check_log(struct survivor *s)
+static int check_log(struct salvage *s)
 {
 	const struct raft_disk_scan *scan = &s->scan;
 	const struct raft_disk_state *st = &scan->state;
@@ -194,16 +194,16 @@ static int check_log(struct survivor *s)
 	 */
 	if (st->reach >= RAFT_REACH_NEW)
 		return damaged(s, scan->tail.index + 1, scan->tail.pos,
-			       "what followed the last entry is lost, and nobody knows how much");
+			       "an unknown number of entries was lost after the last one");
 	if (st->reach_term > scan->tail.term ||
 	    (st->reach_term == scan->tail.term && st->reach > scan->tail.index))
 		return damaged(s, scan->tail.index + 1, scan->tail.pos,
-			       "entries that were damaged are not here again");
+			       "entries were lost to damage, and have not been fetched again");
 	return 0;
 }
 
 /* Verify a snapshot file. Returns -ENODATA if it has no snapshot newer than @s->head. */
-static int check_snapshot(const struct survivor *s, int fd, struct raft_snapshot_head *head)
+static int check_snapshot(const struct salvage *s, int fd, struct raft_snapshot_head *head)
 {
 	const struct raft_disk_super *log = &s->scan.super;
 	int err = offline_snapshot_head(fd, head);
@@ -221,7 +221,7 @@ static int check_snapshot(const struct survivor *s, int fd, struct raft_snapshot
 	return err;
 }
 
-static void drop_snapshot(struct survivor *s)
+static void drop_snapshot(struct salvage *s)
 {
 	if (s->snapshot >= 0)
 		close(s->snapshot);
@@ -233,7 +233,7 @@ static void drop_snapshot(struct survivor *s)
  * Use the snapshot at @path if it is the newest so far. Only warn about a bad file, because the
  * other snapshot file or the log may be enough.
  */
-static void consider_snapshot(struct survivor *s, const char *path)
+static void consider_snapshot(struct salvage *s, const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	struct raft_snapshot_head head = { };
@@ -255,7 +255,7 @@ static void consider_snapshot(struct survivor *s, const char *path)
 
 static int compare_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
-	struct survivor *s = ctx;
+	struct salvage *s = ctx;
 
 	(void)data;
 	if (rec->index == s->head.of.index)
@@ -263,7 +263,7 @@ static int compare_entry(void *ctx, const struct raft_disk_record *rec, const u8
 	return 0;
 }
 
-static int choose_snapshot(struct survivor *s, const struct node_storage *files, bool foreign)
+static int choose_snapshot(struct salvage *s, const struct node_storage *files, bool foreign)
 {
 	const struct raft_disk_state *st = &s->scan.state;
 	const struct raft_snapshot *of = &s->head.of;
@@ -278,18 +278,21 @@ static int choose_snapshot(struct survivor *s, const struct node_storage *files,
 	s->replaced = of->index != st->base.index || of->term != st->base.term;
 	err = scan_again(s, (struct raft_disk_scan){ .entry = compare_entry, .ctx = s },
 			 "comparing the log with the snapshot");
+	if (err)
+		return err;
 	if (s->replaced && foreign) {
 		s->replaced = false;
-		err = err ?: st->base.index ? -EXDEV : 0;
+		if (st->base.index)
+			return -EXDEV;
 	}
-	if (err || s->replaced || st->base.index)
-		return err ?: read_image(s);
+	if (s->replaced || st->base.index)
+		return read_image(s);
 	/* The log still has all entries, so the snapshot is not needed. */
 	drop_snapshot(s);
 	return 0;
 }
 
-static void describe(struct survivor *s)
+static void describe(struct salvage *s)
 {
 	const struct raft_disk_state *st = &s->scan.state;
 	const struct raft_snapshot *of = &s->head.of;
@@ -315,20 +318,23 @@ static void describe(struct survivor *s)
  * Open and verify a stopped node's files. @foreign_snapshots means that the log is a copy, while
  * the snapshots belong to the original log and may be newer than the copy.
  */
-int survivor_open(struct survivor *s, const struct raft_conf *conf,
+int salvage_open(struct salvage *s, const struct raft_conf *conf,
 		  const struct node_storage *files, bool foreign_snapshots)
 {
 	int err;
 
-	*s = (struct survivor){
+	*s = (struct salvage){
 		.source = { files->path[0], "a node", .tables = &s->image.tables,
-			    .read = survivor_read },
+			    .read = salvage_read },
 		.scan = { .entry = check_entry, .ctx = s,
 			  .group_id = conf->group_id, .node_id = conf->node },
 		.snapshot = -1,
 	};
-	err = raft_logfile_read(&s->log, files->path[0]) ?: check_log(s) ?:
-	      choose_snapshot(s, files, foreign_snapshots);
+	err = raft_logfile_read(&s->log, files->path[0]);
+	if (!err)
+		err = check_log(s);
+	if (!err)
+		err = choose_snapshot(s, files, foreign_snapshots);
 	if (!(s->scan.state.flags & RAFT_DISK_STATEFUL))
 		s->source.settings = conf->settings;
 	if (!err && s->scan.state.flags & RAFT_DISK_ROLLED_BACK)
