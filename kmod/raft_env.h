@@ -5,7 +5,7 @@
  * The core (kmod/core/) includes only its own headers and this one.  The
  * user-space twin with the same include guard is tools/lib/env/raft_env.h; it is
  * found first when tools are built.  Nothing here may sleep, lock, allocate,
- * look at a clock or print: tests/purity.sh checks with nm that core
+ * look at a clock or print: tests/lint/purity.sh checks with nm that core
  * objects reference only the symbols named here.
  */
 #ifndef _RAFT_ENV_H

@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# floors_test.sh - tests/floors.py notices each violation of the layering rules. TAP on stdout.
+# floors_test.sh - tests/lint/floors.py notices each violation of the layering rules. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
-floors=$PWD/tests/floors.py folders=(tools/raftctl/{,*/})
+floors=$PWD/tests/lint/floors.py folders=(tools/raftctl/{,*/})
 
 # checked [FILE TEXT]...: runs floors.py on a mock raftctl tree with these sources.
 checked() (

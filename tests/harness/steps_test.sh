@@ -24,8 +24,8 @@ rejects "tap_at_least: one is missing" 'its plan is 1..2' at_least 2
 
 # linted VERSION: lints with a mock checker that rejects the word "bad" in a.sh or the sourced b.sh.
 linted() {
-	# shellcheck source=tests/lint.sh
-	. tests/lint.sh
+	# shellcheck source=tests/lint/lint.sh
+	. tests/lint/lint.sh
 	cd "$tmp" || exit
 	tap_failures=0
 	CACHE=$tmp/cache lint words "$1" sh -c '! grep bad "$0" b.sh' <<<a.sh

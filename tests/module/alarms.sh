@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# alarms.sh - assertions that the group g raises an alarm. tests/alarms.py checks that each alarm
-# in the sources has one of these, or a klog_gets.
+# alarms.sh - assertions that the group g raises an alarm. tests/lint/alarms.py checks that each
+# alarm in the sources has one of these, or a klog_gets.
 
 # status_says I 'REGEX': waits until raftctl status at node I has such a line.
 status_has() { ctl "$1" status g >"$TMP/page" && grep -qE -- "$2" "$TMP/page"; }

@@ -3,7 +3,7 @@
 # cited_pages.sh - the manual has each page and section to which a message, a man page, an alert
 # rule or a comment sends its reader. TAP on stdout.
 set -u
-cd "$(dirname "$0")/.." || exit 2
+cd "$(dirname "$0")/../.." || exit 2
 . tests/tap.sh
 
 # anchors: turns each line of stdin into the anchor that Sphinx gives such a title.

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-TOP = Path(__file__).parents[1]
+TOP = Path(__file__).parents[2]
 PAGES = [TOP / "README.md", *sorted((TOP / "Documentation").rglob("*.rst"))]
 # What a page shows of a file, whole.
 SHOWN = {"use/state-machine.rst": "examples/total.c", "internals/simulator.rst": "Documentation/partition.scn"}
@@ -60,7 +60,7 @@ def other_programs() -> Iterator[str]:
 
 def untested_blocks() -> Iterator[str]:
     """Blocks of api.rst that neither quote an example nor compile as part of the page's program."""
-    program = subprocess.run([TOP / "tests/api_page.py"], capture_output=True, text=True, check=True).stdout
+    program = subprocess.run([TOP / "tests/lint/api_page.py"], capture_output=True, text=True, check=True).stdout
     compiler = subprocess.run(["cc", "-Wall", "-Werror", "-Iuapi", "-fsyntax-only", "-xc", "-"], cwd=TOP,
                               input=program, capture_output=True, text=True, check=False)
     if compiler.returncode:

@@ -3,13 +3,13 @@
 """alarms.py - checks that each alert and alarm has a test on the module. TAP on stdout.
 
 An assertion counts for an alarm if the literal parts of its pattern single out that alarm's text.
-tests/alarms-exempt.txt lists the alarms without a test."""
+tests/lint/alarms-exempt.txt lists the alarms without a test."""
 
 import re
 import sys
 from pathlib import Path
 
-TOP = Path(__file__).resolve().parents[1]
+TOP = Path(__file__).resolve().parents[2]
 QUOTED = r"""['"]([^'"\n]+)"""
 # The macro tell() of kmod/group/alarm.c counts at every level.
 LEVEL = r"(?:pr_(?:warn|err|crit)\w*\(|LOGLEVEL_(?:WARNING|ERR|CRIT),|\btell\(p, \w+,)"
@@ -53,7 +53,7 @@ def singled_out(pattern: str, alarms: set[str]) -> set[str]:
 
 
 def main() -> None:
-    exempt = found_in("tests/alarms-exempt.txt", r"(?m)^[^#\n].*")
+    exempt = found_in("tests/lint/alarms-exempt.txt", r"(?m)^[^#\n].*")
     unused = set(exempt)
     problems = []
     for assertion, sources, alarm_regex, test_regex in KINDS:
@@ -68,7 +68,7 @@ def main() -> None:
                 unused -= excuses
             else:
                 problems.append(f"no test of the module has {assertion} for: {alarm}")
-    problems += [f"remove from tests/alarms-exempt.txt: {text}" for text in sorted(unused)]
+    problems += [f"remove from tests/lint/alarms-exempt.txt: {text}" for text in sorted(unused)]
     for problem in problems:
         print("not ok -", problem)
     print(f"1..{len(KINDS) + len(problems)}")

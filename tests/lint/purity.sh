@@ -6,7 +6,7 @@
 #
 #   purity.sh        compiles the pure folders of kmod/, and checks; TAP on stdout
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 allowed='^(raft_payload_(get|put|bytes|equal|may_use_reserve)|crc32c|raft_cipher_(seal|open)|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|bcmp|__stack_chk_(fail|guard)|_GLOBAL_OFFSET_TABLE_)$'

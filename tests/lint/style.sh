@@ -2,15 +2,15 @@
 # SPDX-License-Identifier: GPL-2.0
 # style.sh - static checks of the sources and documents. TAP on stdout.
 #
-# The slow checkers run only on files that they have not accepted before: tests/lint.sh.
+# The slow checkers run only on files that they have not accepted before: tests/lint/lint.sh.
 set -u
-cd "$(dirname "$0")/.." || exit 2
+cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tools/lab/lib.sh
 . tools/lab/lib.sh
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
-# shellcheck source=tests/lint.sh
-. tests/lint.sh
+# shellcheck source=tests/lint/lint.sh
+. tests/lint/lint.sh
 . tests/runner/needs.sh
 dir=build/style
 mkdir -p $dir
@@ -99,8 +99,8 @@ all_targets_tried() { named_targets >$dir/targets && no_match -vxFf <(tried_targ
 tap_check "a test runs each make target that the manual names" all_targets_tried
 tap_check "the pictures match their sources" Documentation/pictures/draw.sh --check
 tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation tests/runbooks/cases.sh tests/module/suites/production-guest.sh
-tap_include '' tap_at_least 11 tests/documents.py
-tap_include '' tests/cited_pages.sh
+tap_include '' tap_at_least 11 tests/lint/documents.py
+tap_include '' tests/lint/cited_pages.sh
 tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&
 	tools/bench/latency_report.py Documentation/performance/{latency,count}.json \
 		--pages Documentation/performance.rst README.md --plot Documentation/performance/latency.svg >/dev/null
@@ -119,7 +119,7 @@ build_site() { rm -rf $dir/html && "$1" $dir/html; }
 installed python3-sphinx && lint "make html has no warning or dead link" \
 	"$(files Documentation 'tools/*.[1-8]' | xargs sha1sum | sha1sum)" build_site <<<Documentation/sphinx/build.py
 
-new_python() { files '*.py' "$@" | grep -vxFf tests/python-exempt.txt; }
+new_python() { files '*.py' "$@" | grep -vxFf tests/lint/python-exempt.txt; }
 mapfile -t python < <(new_python)
 installed flake8 && tap_check "flake8: ${#python[@]} files" flake8 --max-line-length=100 "${python[@]}"
 # Tests need no annotations. Errors inside an exempt file that a new one imports do not count.

@@ -8,7 +8,7 @@ skips any amount of code. documents.py compiles the program, and t_api_page runs
 import re
 from pathlib import Path
 
-TOP = Path(__file__).resolve().parents[1]
+TOP = Path(__file__).resolve().parents[2]
 HEADERS = "err fcntl stdint stdio sys/ioctl unistd linux/raft"
 
 
