@@ -19,10 +19,10 @@ trap 'rm -rf "$out"' EXIT
 limit=3000
 [ -z "${TEST_LONG:-}" ] || limit=9000
 
-# boot NAMES OPTION...: runs these cases in one boot of the kernel.
+# boot NAMES KERNEL OPTION...: runs these cases in one boot.
 boot() {
 	# shellcheck disable=SC2086
-	[ -z "$1" ] || tap_include '' tools/lab/boot.sh "$kernel" ${TEST_FAULTS:+--faults} "${@:2}" -o "$out" tests/module/run.sh $1
+	[ -z "$1" ] || tap_include '' tools/lab/boot.sh "${@:2}" ${TEST_FAULTS:+--faults} -o "$out" tests/module/run.sh $1
 }
 
 if [[ $kernel == um* ]]; then
@@ -30,13 +30,15 @@ if [[ $kernel == um* ]]; then
 	[ "$kernel" != um-debug ] || memory=2048 slowdown=10
 	names=$(tests/module/plan.py named sim "$@")
 	# A busy loop stops simulated time and thus TEST_LIMIT, so a wall-clock limit is needed too.
-	boot "$names" -m $memory --time-travel -t $((slowdown * (120 + 15 * $(wc -w <<<"$names"))))
+	simulated=("$kernel" --time-travel)
+	[ "$kernel" != um ] || simulated=(um-sim)
+	boot "$names" "${simulated[@]}" -m $memory -t $((slowdown * (120 + 15 * $(wc -w <<<"$names"))))
 	names=$(tests/module/plan.py named real "$@")
 	[ "$kernel" = um-debug ] || memory=768
-	boot "$names" -m $memory -t $limit --blank 512M
+	boot "$names" "$kernel" -m $memory -t $limit --blank 512M
 else
 	truncate -s 512M "$out/nvme"
-	boot "$names" -t $limit --blank 512M --nvme "$out/nvme"
+	boot "$names" "$kernel" -t $limit --blank 512M --nvme "$out/nvme"
 fi
 ! compgen -G "$out/alert.*" >/dev/null || tap_include '' tests/module/alerts.py "$out"
 tap_done

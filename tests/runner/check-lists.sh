@@ -56,11 +56,12 @@ done
 tap_check "the lists have each step, and no other" same_words "$(listed_steps)" "$(grep -o '^[a-z][^ ]*' tests/runner/steps.txt)"
 tap_check "check-full names each long case" has_long_cases
 lists full cases-sim "$(tests/module/plan.py files sim)"
+lists full cases-lts "$(tests/module/plan.py files sim | grep ^lead/)"
 lists full cases-real "$(tests/module/plan.py files real)"
 lists full cases-vm "$(tests/module/plan.py files vm | folders)"
 lists full runbooks "$(grep -ohP '^t ".*" t_\K\w+' tests/runbooks/*.sh)"
 lists full tour "$(basename -s .sh tests/module/tour/programs/*.sh)"
-lists long cases-newest "$(ls tests/module/cases)"
+lists long cases-sim "$(basename -a tests/module/cases/* | grep -vx lead)"
 lists long cases-newest-vm "$(ls tests/module/cases)"
 lists long cases-vm "$(ls tests/module/cases)"
 lists long tool-mutants "$(find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//')"

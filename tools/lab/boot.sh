@@ -14,7 +14,8 @@
 #   others         go to um.sh or vm.sh
 #
 # The script gets TOP and all variables RAFT_* and TEST_*. RAFT_TOOLS and RAFT_KO are the programs
-# and the module; each is built only if the caller has not set its variable.
+# and the module; each is built only if the caller has not set its variable. um-sim is 6.12, or
+# the kernel in LAB_SIM_KERNEL unless the caller brings its own module.
 set -eu
 . "$(dirname "$0")/lib.sh"
 export TOP=${LAB%/tools/lab}
@@ -52,10 +53,13 @@ read -ra line < <(sed -n 's/^# machine: //p' "${command[0]}" | xargs)
 parse "${line[@]}"
 kernel=${chosen:-$kernel} options+=("${given[@]}")
 
+if [ "$kernel" = um-sim ]; then
+	kernel=um options+=(--time-travel)
+	[ -n "${RAFT_KO:-}" ] || kernel=$LAB_SIM_KERNEL
+fi
 case $kernel in
 '') die "${command[0]} has no line '# machine: KERNEL', and no kernel is named" ;;
 um) emulator=(um.sh) ;;
-um-sim) emulator=(um.sh --time-travel) kernel=um ;;
 um-debug) emulator=(um.sh -d) ;;
 um-newest) emulator=(um.sh --newest) ;;
 *) kernel=${kernel/#vm/stock} emulator=(vm.sh --kernel "$kernel") ;;
