@@ -80,8 +80,8 @@ static int send_frags(struct raft_link *link, struct raft_net_peer *peer,
 
 	for (i = first; i < first + n; i++)
 		len += fill_frag(link, peer, i, !(flags & RAFT_SEND_CONTROL));
-	return raft_endpoint_send(link, NULL, &peer->addr, peer->addr_len,
-				  &gso->vec[first * RAFT_GSO_VECS],
+	return raft_endpoint_send(link, raft_source(peer->source.by_route),
+				  &peer->addr, peer->addr_len, &gso->vec[first * RAFT_GSO_VECS],
 				  n * RAFT_GSO_VECS, len, flags);
 }
 

@@ -6,20 +6,13 @@
  * old and the new address in rounds.  It switches only when the member answers at the new address,
  * and no other incarnation has answered at the old one for an election timeout.
  *
- * A probe is a JOIN without a ticket, which every version answers and none acts on.  It carries
- * the address that it was sent to, so the receiver learns that it is reachable there.
- *
  * Context: the owner thread.  See also group/override.c and group/override_file.c.
  */
-#include <linux/bits.h>
 #include <linux/random.h>
 #include <linux/string.h>
 
 #include "lib/address.h"
 #include "internal.h"
-
-#define PROBE_ROUNDS	4		/* per election timeout */
-#define PROBE_MARK	BIT_ULL(62)	/* in raft_msg.seq; other JOINs count from 1 */
 
 /* Return the override for node @id, or NULL.  An @id of 0 finds a free slot.  Any context. */
 struct raft_override *raft_override_find(const struct raft_override_table *table, u32 id)
@@ -75,7 +68,7 @@ static void overrides_changed(struct raft_link *link)
 void raft_override_install(struct raft_link *link, const struct raft_override_table *table)
 {
 	link->overrides.table = *table;
-	link->overrides.nonce = PROBE_MARK | get_random_u64() >> 4 << 1;
+	link->overrides.nonce = RAFT_PROBE_MARK | get_random_u64() >> 4 << 1;
 	link->overrides.since = raft_membership(link->core)->index;
 	link->overrides.due = 0;
 	overrides_changed(link);
@@ -93,26 +86,17 @@ static u64 probe_seq(const struct raft_link *link, u32 id, bool at_new)
 	return link->overrides.nonce + 2ULL * id + at_new;
 }
 
-static noinline_for_stack void send_probe(struct raft_link *link, u32 id, const u8 *addr,
-					  bool at_new)
+/* If the last probe of @addr got no answer, try the other source address: see source.c. */
+static void probe_address(struct raft_link *link, struct raft_override *o, const u8 *addr,
+			  bool at_new, bool answered)
 {
-	const struct raft_entry e = { .type = RAFT_ENTRY_CHANGE, .len = RAFT_CONFIG_BYTES };
-	struct raft_msg m = { .type = RAFT_MSG_JOIN, .n_entries = 1 };
-	struct raft_change *c = &link->ep->rx.change;	/* unused between messages */
+	bool *by_route = &o->by_route[at_new];
 	struct sockaddr_storage sa;
-	u8 bytes[RAFT_CONFIG_BYTES];
-	int len = unpack_sockaddr(&sa, id, addr);
 
-	/* If two nodes have swapped addresses, @addr may be this node's own. */
-	raft_address_encode(bytes, link->listen);
-	if (!len || raft_address_equal(bytes, addr))
-		return;
-	*c = (struct raft_change) { .n = 1, .item[0].op = RAFT_OP_JOIN };
-	c->item[0].m.id = link->node_id;
-	memcpy(c->item[0].m.addr, addr, RAFT_ADDR_BYTES);
-	raft_change_encode(c, bytes);
-	m.seq = probe_seq(link, id, at_new);
-	raft_net_send_to(link, &m, &e, bytes, NULL, &sa, len);
+	if (!answered)
+		*by_route = !*by_route && unpack_sockaddr(&sa, o->id, addr) &&
+			    raft_source_has_choice(link, &sa);
+	raft_probe_send(link, addr, probe_seq(link, o->id, at_new), *by_route);
 }
 
 /* The JOIN in @rx has arrived.  It may be a probe of this node's own new address. */
@@ -124,33 +108,14 @@ void raft_override_probed(struct raft_link *link, const struct raft_net_rx *rx)
 		o->at_new = link->incarnation;
 }
 
-static u64 answered_seq(const struct raft_frag *f)
-{
-	__le64 seq;
-
-	memcpy(&seq, f->data + offsetof(struct raft_wire_header, ack_seq), sizeof(seq));
-	return le64_to_cpu(seq);
-}
-
-/*
- * Does @f answer a probe, possibly for an override that has ended?  Such a reply may come from a
- * clone.  If it were handled as an ordinary message, it would lock out the original (clone.c).
- */
-bool raft_override_is_answer(const struct raft_link *link, const struct raft_frag *f)
-{
-	return link->overrides.nonce && !f->ask && !f->offset &&
-	       f->len >= sizeof(struct raft_wire_header) &&
-	       f->data[offsetof(struct raft_wire_header, type)] == RAFT_MSG_JOIN_RESP &&
-	       answered_seq(f) & PROBE_MARK;
-}
-
-void raft_override_take_answer(struct raft_link *link, const struct raft_frag *f)
+/* The datagram @f answers the probe @seq, possibly for an override that has ended. */
+void raft_override_take_answer(struct raft_link *link, const struct raft_frag *f, u64 seq)
 {
 	struct raft_override *o = raft_override_find(&link->overrides.table, f->from);
 
-	if (o && answered_seq(f) == probe_seq(link, o->id, true))
+	if (o && seq == probe_seq(link, o->id, true))
 		o->at_new = f->from_inc;
-	else if (o && answered_seq(f) == probe_seq(link, o->id, false))
+	else if (o && seq == probe_seq(link, o->id, false))
 		o->at_old = f->from_inc;
 }
 
@@ -159,15 +124,16 @@ static void next_round(struct raft_link *link, struct raft_override *o, const u8
 {
 	bool contested = o->at_old && o->at_old != o->at_new;
 	bool answered = o->answers, used = o->in_use;
+	bool at_old = o->at_old, at_new = o->at_new;
 
-	o->clear = contested ? 0 : min(o->clear + 1, PROBE_ROUNDS + 1);
-	o->contested = o->clear > PROBE_ROUNDS ? 0 : o->contested + contested;
-	o->answers = o->at_new && o->clear > PROBE_ROUNDS;
+	o->clear = contested ? 0 : min(o->clear + 1, RAFT_PROBE_ROUNDS + 1);
+	o->contested = o->clear > RAFT_PROBE_ROUNDS ? 0 : o->contested + contested;
+	o->answers = o->at_new && o->clear > RAFT_PROBE_ROUNDS;
 	o->in_use = o->answers || (used && !contested);
 	o->has_left = o->at_new && !o->at_old;
 	o->at_old = 0;
 	o->at_new = 0;
-	if (o->contested > PROBE_ROUNDS) {
+	if (o->contested > RAFT_PROBE_ROUNDS) {
 		raft_printk(link->printk, LOGLEVEL_WARNING,
 			    "%s: node %u answers at its old address, so its new address is discarded\n",
 			    link->name, o->id);
@@ -178,8 +144,8 @@ static void next_round(struct raft_link *link, struct raft_override *o, const u8
 		overrides_changed(link);
 	if (o->id == link->node_id)
 		return;
-	send_probe(link, o->id, old, false);
-	send_probe(link, o->id, o->to, true);
+	probe_address(link, o, old, false, at_old);
+	probe_address(link, o, o->to, true, at_new);
 }
 
 /* End @o if the committed configuration supersedes it.  @m is the committed member, or NULL. */
@@ -222,7 +188,7 @@ void raft_override_pass(struct raft_link *link, u64 now)
 	if (!any) {
 		all->due = U64_MAX;
 	} else if (now >= all->due) {
-		all->due = now + raft_link_timeout(link) / PROBE_ROUNDS;
+		all->due = now + raft_link_timeout(link) / RAFT_PROBE_ROUNDS;
 		all->judged = true;
 	}
 }

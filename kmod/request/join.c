@@ -53,7 +53,6 @@ static noinline_for_stack void join_change_encode(struct raft_requests *rq, u32 
 /* Send JOIN to a member.  @a belongs to a pending admin request. */
 void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 {
-	static const u8 unspecified[sizeof(rq->listen->addr)];
 	u32 id = rq->link->node_id;
 	struct raft_entry e = {
 		.type = RAFT_ENTRY_CHANGE,
@@ -73,8 +72,7 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 	join_change_encode(rq, a->op, bytes);
 	a->seq = ++rq->join_seq;
 	m.seq = a->seq;
-	raft_net_send_to(rq->link, &m, &e, bytes, a->by_route ? unspecified : NULL, &a->to,
-			 a->to_len);
+	raft_net_send_to(rq->link, &m, &e, bytes, raft_source(a->by_route), &a->to, a->to_len);
 }
 
 /**

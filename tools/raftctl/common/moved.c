@@ -51,8 +51,10 @@ bool ctl_has_moved(const struct ctl_snapshot *snap)
 	if (!self || !snap->st.listen.family)
 		return false;
 	logged = self->moving_to.id ? self->moving_to : ctl_peer_address(self);
+	/* The node listens on all addresses, and sends from the logged one if that is local. */
 	if (!ctl_same_address(&logged, &snap->st.listen))
-		return true;
+		return logged.port != snap->st.listen.port || !raft_addr_is_local(&logged) ||
+		       !sees_addresses(snap->st.name);
 	return !raft_addr_is_local(&logged) && sees_addresses(snap->st.name);
 }
 

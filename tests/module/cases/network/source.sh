@@ -6,6 +6,8 @@
 
 # shellcheck source=tests/module/machines.sh
 . "$TOP/tests/module/machines.sh"
+# shellcheck source=tests/module/networks.sh
+. "$TOP/tests/module/networks.sh"
 
 # second_address I: gives machine I the addresses 10.77.0.1I and fd77::1I, which its routes prefer.
 second_address() {
@@ -113,3 +115,84 @@ t_source_join_firewall() {
 	joins 2 --address 10.77.0.2
 }
 t "a new node also asks to join from its configured address" t_source_join_firewall 2
+
+# moves OLD NEW: the machines move one at a time from the address OLD+I to NEW+I, and no write fails.
+moves() {
+	local i j writers=()
+	second_bridge
+	strict_paths
+	create --address "${1}1"
+	for i in 2 3; do via=${1}1 joins $i --address "$1$i"; done
+	for i in 1 2 3; do writes $i & writers+=($!); done
+	for i in 3 1 2; do
+		for j in $i $(others 3 $i); do on "$j" renumber g "$i=$2$i"; done
+		until_true has_address "$i" "$2$i"
+		# Each node can lead, so each pair of nodes has a path.
+		for j in 1 2 3; do until_true ctl $j transfer g $j; ctl $i propose -g g -q "$i-$j"; done
+		ctl $i health g --cluster --timeout 30s
+	done
+	uses_only eth2
+	touch "$TMP/enough"
+	all_succeed "${writers[@]}"
+	same_logs g 1 2 3
+}
+writes() { until [ -e "$TMP/enough" ]; do ctl "$1" propose -g g -q load; sleep 0.2; done; }
+has_address() { ctl "$1" member list g | grep "^$1\s.*$2" && [[ $(ctl "$1" status g) != *MOVING* ]]; }
+
+t_source_move_ipv4() { moves 10.77.0. 10.78.0.; }
+t "a group moves to a second network one machine at a time, with rp_filter=1" t_source_move_ipv4
+t_source_move_ipv6() { moves fd77:: fd78::; }
+t "... and with such a filter for IPv6" t_source_move_ipv6
+
+across_networks() { second_bridge; raft_conf g 3; sed -i s/10.77.0.3:/10.78.0.3:/ "$RAFT_DIR/g.conf"; }
+
+t_source_across_failover() {
+	local term
+	across_networks
+	strict_paths
+	raft_up g 1 2 3
+	until_true ctl 1 transfer g 1
+	sleep 3
+	term=$(raft_get g 1 term)
+	pull 1
+	raft_wait_leader g 2 3
+	(($(raft_get g 2 term) <= term + 2)) || fail "the election took many terms"
+	ctl 3 propose -g g -q new
+	! klog_has 'does not carry|which is not here' || fail "a probe has caused a warning"
+}
+t "followers on different networks elect a leader" t_source_across_failover
+
+t_source_across_firewalls() {
+	local i
+	across_networks
+	admits_only 10.77.0.1 10.77.0.2 10.78.0.3
+	raft_up g 1 2 3
+	until_true ctl 1 transfer g 1
+	# While node 3 is silent, the others also try the route's source, which must not replace theirs.
+	raft_down g 3
+	sleep 10
+	raft_up g 3
+	for i in 3 2 1; do until_true ctl $i transfer g $i; ctl 3 propose -g g -q "$i"; done
+	ctl 1 health g --cluster --timeout 30s
+	! klog_has 'the route chooses the source' || fail "a node has left its address"
+}
+t "a group across two networks keeps its addresses if the firewalls admit only those" t_source_across_firewalls
+
+t_source_member_address() {
+	ip -n n2 address add 10.77.0.12/24 dev eth0
+	cluster g 3
+	until_true ctl 1 transfer g 1
+	ctl 1 member address g 2=10.77.0.12:7000
+	for i in 1 3; do drops $i 'ip saddr 10.77.0.2'; done
+	for _ in running restarted; do
+		ctl 2 propose -g g -q new
+		[[ $(ctl 2 status g) != *MOVED* ]] || fail "the status says MOVED"
+		! klog_has 'the route chooses the source' || fail "the new address is not the node's own"
+		raft_down g 2
+		raft_up g 2
+	done
+	# Without that address, the node is no longer where the log says.
+	ip -n n2 address del 10.77.0.12/24 dev eth0
+	ctl 2 status g | grep MOVED
+}
+t "after member address, a node sends from its new address" t_source_member_address
