@@ -119,6 +119,7 @@ static bool start_read_batch(struct raft *r)
 	}
 	rd->in_flight[slot_of(rd->tail)].sent_at = r->now;
 	rd->in_flight[slot_of(rd->tail)].commit = r->commit;
+	rd->in_flight[slot_of(rd->tail)].lowest = U64_MAX;
 	raft_retry_arm(&rd->retry, r->now, r->cfg.heartbeat);
 	rd->tail++;
 	rd->waiting = false;
@@ -270,6 +271,8 @@ void raft_read_index_restart(struct raft *r)
 		rd->head = rd->tail;
 		rd->waiting = true;
 	}
+	for (u32 i = 0; i < RAFT_READS_IN_FLIGHT; i++)
+		rd->in_flight[i].lowest = U64_MAX;
 	rd->retry.at = 0;
 	rd->retry.backoff = 0;
 	raft_for_each_peer(r, p)
@@ -317,18 +320,23 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 /* Handle READ_INDEX_RESP: the leader has confirmed a batch of reads. */
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 {
-	const struct raft_reads *rd = &r->reads;
+	bool from_leader = m->from == r->leader && m->from_inc == r->follower.leader_incarnation;
+	struct raft_reads *rd = &r->reads;
+	u64 *lowest = &rd->in_flight[slot_of(m->read_batch)].lowest;
 
 	if (r->role == RAFT_LEADER || m->read_batch < rd->head || m->read_batch >= rd->tail)
-		return;
-	/* Until the logs are compared, the applied entries may have diverged from the leader's. */
-	if (r->follower.verified < min(m->read_index, r->commit))
 		return;
 	/* A leader whose VM was rolled back has forgotten commits, but not its match indexes. */
 	if (m->read_index < rd->in_flight[slot_of(m->read_batch)].commit)
 		return;
+	/* A repeated request gets a later index, although the first one stays valid. */
+	if (from_leader)
+		*lowest = min(*lowest, m->read_index);
+	/* Until the logs are compared, the applied entries may have diverged from the leader's. */
+	if (r->follower.verified < min(m->read_index, r->commit))
+		return;
 	/* The read index is committed. Without a round, no heartbeat brings that news. */
-	if (m->from == r->leader && m->from_inc == r->follower.leader_incarnation)
+	if (from_leader)
 		raft_commit_to(r, min(m->read_index, r->follower.verified));
-	confirm_reads(r, m->read_batch, m->read_index);
+	confirm_reads(r, m->read_batch, min(*lowest, m->read_index));
 }

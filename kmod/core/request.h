@@ -51,6 +51,7 @@ struct raft_reads {
 		u64 sent_at;	/* When the first request or the round was sent. */
 		u64 commit;	/* The commit index then. On a leader, this is the read index. */
 		u64 round;	/* Leader: the heartbeat round that confirms the batch. */
+		u64 lowest;	/* Follower: the lowest read index that the leader has sent. */
 	} in_flight[RAFT_READS_IN_FLIGHT];
 	u64 round_trip;		/* How long the last confirmation took; 0 if unknown. */
 	struct raft_retry retry;	/* Repeats the newest READ_INDEX or heartbeat round. */

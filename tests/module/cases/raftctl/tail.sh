@@ -227,3 +227,56 @@ t_tail_new_log() {
 	is "$(<"$TMP/out")" new "the output"
 }
 t "tail --last 0 waits while a node with a new log does not know that it is a member" t_tail_new_log 2
+
+# behind_slow_link: node 1 is down while the others commit 2 MB, and will need 8 s to fetch them.
+behind_slow_link() {
+	cluster g 3 -s 16M
+	until_true ctl 1 transfer g 2
+	raft_down g 1
+	seq -f %020000g 100 | ctl 2 propose -g g -q -
+	tc -n labbr qdisc add dev v1 root netem rate 2mbit limit 200
+}
+# compacts_others BYTES: nodes 2 and 3 replace their logs by a snapshot of that size.
+compacts_others() {
+	local i
+	head -c "$1" /dev/zero >"$TMP/state"
+	for i in 2 3; do ctl $i snapshot g --file "$TMP/state" --index "$(ctl $i read g)" --keep 0 >/dev/null; done
+}
+
+t_tail_new_catching_up() {
+	behind_slow_link
+	raft_up g 1
+	follows out --last 0
+	sleep 2
+	for job in a b c; do ctl 2 propose -g g -q $job; sleep 1; done
+	(($(raft_get g 1 applied) < 100)) || fail "node 1 has caught up too early"
+	until_true grep -qx c "$TMP/out"
+	is "$(xargs <"$TMP/out")" "a b c" "the output"
+}
+t "tail --last 0 skips no new command on a node that is catching up" t_tail_new_catching_up
+
+t_tail_new_after_snapshot() {
+	behind_slow_link
+	compacts_others 2M
+	raft_up g 1
+	follows out --last 0 --count 1
+	sleep 2
+	ctl 2 propose -g g -q new
+	is "$(raft_get g 1 snapshot)" 0 "the snapshot of node 1 so far"
+	wait $reader || fail "tail has exited with $?: $(<"$TMP/out.err")"
+	is "$(<"$TMP/out")" new "the output"
+}
+t "... nor does it fail at a snapshot that has only older commands" t_tail_new_after_snapshot
+
+t_tail_new_in_snapshot() {
+	behind_slow_link
+	raft_up g 1
+	follows out --last 0 --count 1
+	sleep 2
+	ctl 2 propose -g g -q covered
+	compacts_others 1K
+	ctl 2 propose -g g -q later
+	! wait $reader || fail "tail has skipped a command, and succeeded"
+	grep 'may have dropped unread commands' "$TMP/out.err"
+}
+t "... but it reports the gap if a snapshot covers new commands" t_tail_new_in_snapshot
