@@ -64,6 +64,62 @@ static void timeouts_tell_whether_a_command_may_be_applied(void)
 	CHECK(call(r, "8", 0, 0) == 12 && nodes[1].leader == 2);
 }
 
+static const struct raftko_reply *attempt(struct raftko *r, uint64_t session, uint64_t number)
+{
+	return raftko_call(r, "1", 1, REQUEST(.timeout_ms = 5, .session = session, number));
+}
+
+static void a_refused_retry_stays_unknown(void)
+{
+	struct raftko *r = start(1);
+	uint64_t session = open_session(r), other = open_session(r);
+
+	inject(1, RAFTKO_TEST_DEAF);
+	for (int number = 1; number <= 2; number++)
+		CHECK(is(attempt(r, session, number), RAFTKO_UNKNOWN, -ETIMEDOUT));
+	inject(1, RAFTKO_TEST_CUT);
+	for (int number = 1; number <= 2; number++)
+		CHECK(is(attempt(r, session, number), RAFTKO_UNKNOWN, -ENOLINK));
+	CHECK(!strcmp(raftko_why(r), "the outcome is unknown: no leader is known"));
+	/* First attempts still get a clear refusal. */
+	CHECK(is(attempt(r, session, 3), RAFTKO_NOT_DONE, -ENOLINK));
+	CHECK(is(attempt(r, other, 1), RAFTKO_NOT_DONE, -ENOLINK));
+	inject(1, RAFTKO_TEST_HEAL);
+	CHECK(call(r, "1", session, 2) == 2);
+}
+
+static void a_retry_loop_gets_past_pending_requests(void)
+{
+	const struct raftko_reply *reply;
+	struct answer answer = {};
+	struct raftko *r;
+	uint64_t session;
+
+	machine.pending_max = 1;
+	r = start(1);
+	session = open_session(r);
+	inject(1, RAFTKO_TEST_DEAF);
+	CHECK(is(attempt(r, session, 1), RAFTKO_UNKNOWN, -ETIMEDOUT));
+	inject(1, RAFTKO_TEST_HEAL);
+	propose(r, "1", &answer);
+	reply = attempt(r, session, 1);
+	CHECK(is(reply, RAFTKO_UNKNOWN, -EAGAIN));
+	for (int tries = 0; tries < MANY && reply->outcome == RAFTKO_UNKNOWN; tries++)
+		reply = attempt(r, session, 1);
+	CHECK(reply->outcome == RAFTKO_DONE && nodes[1].sum == 2);
+}
+
+static void a_retry_loop_ends_with_its_node(void)
+{
+	struct raftko *r = start(1);
+	uint64_t session = open_session(r);
+
+	inject(1, RAFTKO_TEST_DEAF);
+	CHECK(is(attempt(r, session, 1), RAFTKO_UNKNOWN, -ETIMEDOUT));
+	rko_fail(r, -ENOSPC, "the replica's disk is full");
+	CHECK(attempt(r, session, 1)->outcome == RAFTKO_NOT_DONE);
+}
+
 static void commands_wait_for_room_up_to_a_limit(void)
 {
 	static const char large[1000] = "1";
@@ -290,6 +346,9 @@ void test_requests(void)
 	RUN(packed_commands_have_their_own_results);
 	RUN(commands_of_sessions_are_not_packed);
 	RUN(timeouts_tell_whether_a_command_may_be_applied);
+	RUN(a_refused_retry_stays_unknown);
+	RUN(a_retry_loop_gets_past_pending_requests);
+	RUN(a_retry_loop_ends_with_its_node);
 	RUN(commands_wait_for_room_up_to_a_limit);
 	RUN(a_barrier_waits_for_the_state_machine);
 	RUN(a_barrier_does_not_share_an_earlier_round);

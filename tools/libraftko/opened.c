@@ -49,6 +49,7 @@ void rko_opened_add(struct raftko *r, uint64_t id)
 {
 	struct opened *s = slot_take(group_of(r), id);
 
+	rko_doubts_forget(r, id);
 	if (!s)
 		return;
 	if (s->id)
