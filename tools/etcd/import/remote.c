@@ -68,7 +68,7 @@ static void member_check(const struct remote *r, uint64_t member)
 		if (*(uint64_t *)r->corrupt.at[i] == member)
 			errx(1, "%s %s is member %jx, which has a CORRUPT alarm: %s", r->role,
 			     r->channel.endpoint->url, (uintmax_t)member,
-			     "name only healthy members in --endpoints");
+			     "find the healthy members with etcdctl endpoint hashkv --cluster, and name only those in --endpoints");
 }
 
 static void *attempt(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a)
