@@ -54,6 +54,21 @@ t_restore_reinstalled_port() {
 }
 t "it is also refused over IPv6, whether or not the first restore has kept its port" t_restore_reinstalled_port
 
+t_restore_link_local() {
+	local i
+	for i in 1 2 3; do ip -n n$i address add fe80::$i/64 dev eth0 nodad; done
+	create --address fe80::1%eth0
+	via=fe80::1%eth0 joins 2 --address fe80::2%eth0
+	backed_up
+	wipe 1 2
+	restores 1 --address fe80::1%eth0
+	refused 1 'old member at .fe80::1%' restores 2 --address fe80::2%eth0
+	restored_nothing 2
+	# A rehearsal on another machine of the same link.
+	restores 3 --address fe80::3%eth0
+}
+t "it is also refused on link-local addresses" t_restore_link_local
+
 t_restore_twice_alert() {
 	local i
 	create
