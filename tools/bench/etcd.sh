@@ -25,6 +25,9 @@ unpack_etcd() {
 	echo "${dir:+$dir/usr/bin}"
 }
 
+# unpack_haproxy: prints the directory that holds HAProxy and its libraries.
+unpack_haproxy() { unpack haproxy usr/sbin/haproxy haproxy liblua5.3-0 libopentracing-c-wrapper0 libopentracing1; }
+
 # unpack_keepalived: prints the directory that holds keepalived and its libraries.
 unpack_keepalived() {
 	unpack keepalived usr/sbin/keepalived keepalived libnl-genl-3-200 libsnmp40 libsensors5 libpci3

@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../../.."
 . tools/bench/etcd.sh
 
 keepalived=$(unpack_keepalived)
-haproxy=$(unpack haproxy usr/sbin/haproxy haproxy liblua5.3-0 libopentracing-c-wrapper0 libopentracing1)
+haproxy=$(unpack_haproxy)
 [[ $keepalived && $haproxy ]] || die "keepalived and HAProxy cannot be fetched"
 [ $# != 0 ] || set -- t_switch_over t_gateway
 for name; do
