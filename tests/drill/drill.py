@@ -293,10 +293,13 @@ class Drill:
         if changed and is_hand_written and " join " in line and m.runs() and not m.holds:
             self.count(STAYS_UP)
             changed = [x for x in changed if x.endswith((".conf", ".key"))]
-        # A repeated up fails because the node runs, but completes the note of that start.
+        # A repeated up fails because the node runs, but completes the record of that start.
         if resumes and " up " in line and m.runs():
             changed = [x for x in changed if not x.endswith(".place")]
         require(not changed, 2, f"{what} failed, but changed {', '.join(changed)}")
+        removed = re.search(r"node (\d+) stays removed.*\Z", result.text.strip())
+        if members and removed and f" --replace {removed[1]}" in line:
+            members.pop(int(removed[1]), None)
         if members and not resumes:
             require(self.until(lambda: self.members() in (members, {}), DETECTION), 2,
                     f"{what} failed, but changed the members")

@@ -35,7 +35,7 @@ struct join_args {
 	struct ctl_up_options up;
 };
 
-/* A member's description of its group. @n is 0 if the member's module is too old to send one. */
+/* A member's description of its group. @n is 0 if the member has refused to send one. */
 struct join_group {
 	uint32_t sender;
 	uint32_t leader;
@@ -82,6 +82,7 @@ struct join_plan {
  * @has_token: the user supplied a token, so @token was not derived from @conf
  * @id_taken: the last request failed because another machine has this node's id
  * @stalled: the wait has failed for lack of progress, so the group may still list this node
+ * @has_replaced: this run has removed the node of --replace
  */
 struct join {
 	struct join_args args;
@@ -100,6 +101,7 @@ struct join {
 	bool has_token;
 	bool id_taken;
 	bool stalled;
+	bool has_replaced;
 };
 
 /* A member's reply.  @error is 0 or a negative errno; -ETIMEDOUT if there was no reply. */

@@ -308,3 +308,22 @@ t_join_terminal() {
 	! grep raft1- "$TMP/screen" || fail "the token is on the screen"
 }
 t "on a terminal, join asks for the token and shows its progress" t_join_terminal 2
+
+t_join_replace_stalls() {
+	three
+	head -c 50000 /dev/zero | ctl 1 propose -g g -q --stdin
+	until_true ctl 1 transfer g 1
+	stop 3
+	ns 4 nft 'table inet t { chain in { type filter hook input priority -1; udp length > 1200 drop; }; }'
+	refused 1 . joins 4 --replace 3
+	tail -n 1 "$TMP/err" | grep 'node 3 stays removed, and this machine has not joined'
+	members_are 1 '1 voter 2 voter'
+	untouched 4
+	ns 4 nft delete table inet t
+	joins 4 --replace 3
+	is "$(ctl 1 member list g | grep -c voter)" 3 "the number of voters"
+	# A replacement that is refused has removed nobody, and does not say so.
+	refused 1 'still running' joins 5 --replace 2
+	is "$(matching removed cat "$TMP/err")" "" "the report of a removal"
+}
+t "a failed replacement says that the dead node stays removed, and can be repeated" t_join_replace_stalls 5
