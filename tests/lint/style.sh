@@ -84,7 +84,7 @@ output or_none grep -L SPDX-License-Identifier "${sources[@]:?}" >$dir/spdx
 tap_result $? "every file says its licence" $dir/spdx
 
 tap_check "tests/README has a line for each folder" \
-	diff <(grep -oP '^  \K\w+(?=/)' tests/README) <(files 'tests/*/*' | cut -d/ -f2 | sort -u)
+	diff <(grep -oP '^  \K\w+(?=/)' tests/README | sort) <(files 'tests/*/*' | cut -d/ -f2 | sort -u)
 
 # The targets in make help, and those in the manual's literal text and examples, but not in its links.
 named_targets() {

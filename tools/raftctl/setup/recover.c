@@ -49,8 +49,7 @@ static void warning_print(const struct recovery *r)
 	fprintf(stderr,
 		"%s: node %u, %s:\n"
 		"  the last entry is %llu, of term %llu; entries up to %llu are known to be committed\n"
-		"%s%s"
-		"This creates a NEW group%s from these entries.\n"
+		"%s%sThis creates a NEW group%s from these entries.\n"
 		"This node is its only voter.  Go on only if a majority of the old group is\n"
 		"lost for good.\n"
 		"  LOST     Acknowledged commands that never reached this node.  There is no\n"

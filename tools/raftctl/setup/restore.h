@@ -99,6 +99,6 @@ int restore_group(struct restore_source *source, struct create_options opt);
 
 /* salvage.c.  The files stay open and locked until the process exits. */
 int salvage_open(struct salvage *s, const struct raft_conf *conf,
-		  const struct node_storage *files, bool foreign_snapshots);
+		 const struct node_storage *files, bool foreign_snapshots);
 
 #endif /* _RAFTCTL_RESTORE_H */

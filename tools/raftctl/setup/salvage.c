@@ -319,7 +319,7 @@ static void describe(struct salvage *s)
  * the snapshots belong to the original log and may be newer than the copy.
  */
 int salvage_open(struct salvage *s, const struct raft_conf *conf,
-		  const struct node_storage *files, bool foreign_snapshots)
+		 const struct node_storage *files, bool foreign_snapshots)
 {
 	int err;
 
