@@ -21,6 +21,7 @@
  *   rtnl MS                  hold the network lock for MS ms, as a busy driver does
  *   scrub MS                 make a step of the scrub now, and then every MS ms
  *   compact INDEX            drop the log up to INDEX
+ *   flip INDEX               flip a bit in the last byte of that applied command, in memory
  *   snapshot-crash STEP      stop at this step of making a snapshot current: 1 before its
  *			      data is synced, 2 before its header is written, 3 before that is
  *			      synced, 4 before the core is told, 5 before the log is compacted
@@ -39,6 +40,7 @@
 #include "compat.h"
 #include "raft_dev.h"
 #include "group/owner.h"
+#include "lib/payload.h"
 #include "snapshot/raft_snapshot.h"
 #include "net/raft_net.h"
 
@@ -154,6 +156,22 @@ static int compact(struct raft_group *g, const struct fault_line *l)
 	return raft_snapshot_compact(g, to);
 }
 
+static int flip(struct raft_group *g, const struct fault_line *l)
+{
+	struct raft_payload *payload;
+	struct raft_entry e;
+	u64 index;
+
+	if (l->n != 1 || kstrtou64(l->arg[0], 10, &index))
+		return -EINVAL;
+	if (raft_group_entry(g, index, &e) || !e.payload)
+		return -ENOENT;
+	payload = e.payload;
+	payload->data[e.len - 1] ^= 1;
+	raft_payload_put(payload);
+	return 0;
+}
+
 static int snapshot_crash(struct raft_group *g, const struct fault_line *l)
 {
 	u32 step;
@@ -253,6 +271,8 @@ static int raft_fault_command(struct raft_group *g, char *line)
 		return crash(g, &l);
 	if (!strcmp(l.word, "compact"))
 		return compact(g, &l);
+	if (!strcmp(l.word, "flip"))
+		return flip(g, &l);
 	if (!strcmp(l.word, "snapshot-crash"))
 		return snapshot_crash(g, &l);
 	if (!strcmp(l.word, "rtnl"))
