@@ -22,6 +22,10 @@ void module_open(void)
 {
 }
 
+void module_count_stop(void)
+{
+}
+
 bool module_status(struct raft_ioc_status *status, struct raft_ioc_peer peers[RAFT_NODES_MAX])
 {
 	(void)status;

@@ -56,6 +56,7 @@ static struct response op_response(const struct op_answer *o, const struct failu
 		r = (struct response){ &put_answer_message, o->put };
 	else if (o->delete)
 		r = (struct response){ &delete_answer_message, o->delete };
+	r.unverified = *o;
 	r.bytes = answer_bytes(o);
 	r.failure = r.bytes > RESPONSE_MAX ? if_too_large : NULL;
 	return r;

@@ -98,8 +98,10 @@ static int worker_main(struct call *c, struct response r, int fd)
 
 	if (is_large(r) && listing_select(c->stream, r, &selection))
 		worker_offer(out, &selection);
-	if (!r.failure)
+	if (!r.failure) {
+		answer_verify(&r.unverified);
 		stream_encode(c->stream, &c->memory, r.type, r.message, &encoded);
+	}
 	worker_send(out, (struct report){ r.failure }, &encoded);
 	return 0;
 }

@@ -113,7 +113,7 @@ void window_release(uint64_t end, int64_t took_ms)
 
 bool window_is_open(void)
 {
-	const struct lease *next = tree_first(&etcd.store.deadlines);
+	const struct lease *next = lease_next_due(&etcd.store, NULL);
 	int64_t delay;
 
 	is_full = false;

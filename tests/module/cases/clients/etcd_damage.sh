@@ -1,0 +1,173 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# etcd_damage.sh - damage in the memory of raft-etcd, or in the kernel's cache, reaches no client.
+# machine: um
+
+# shellcheck source=tests/module/etcd_store.sh
+. "$TOP/tests/module/etcd_store.sh"
+
+flip() { "$TOP/tests/module/progs/flip.py" "$(<"$TMP/pid$1")" "${@:2}"; }
+
+# lone_store: one node, whose daemon runs without privileges as it does under its unit.
+lone_store() {
+	cluster g 1 -s 2M
+	daemon 1 --user nobody
+	daemon_says 1 'stores format 4'
+	put_right 1
+}
+
+# is_cured I WHAT STOPS: the daemon has ended for damage to WHAT, and the next one serves at once.
+is_cured() {
+	within 70 has_ended "$1"
+	daemon_says "$1" "$2 is damaged in memory"
+	daemon_says "$1" '^exit 1$'
+	is "$(drift_verdict "$1") $(stops "$1")" " $3" "the verdict and the stops"
+	daemon "$1" --user nobody
+	within 10 value_is "$1" $RIGHT
+}
+
+t_etcd_flipped_bit() {
+	lone_store
+	scrape 1
+	flip 1 $RIGHT $WRONG
+	is "$(output value 1)" '' "the answer"
+	is_cured 1 'a value' 1
+	alert_fires 1 RaftReplicaStopped
+	alert_ends 1 RaftReplicaStopped
+	passes 1 --programs
+}
+t "raft-etcd: a daemon with a flipped bit ends before it answers, and needs no other for its cure" t_etcd_flipped_bit
+
+t_etcd_flipped_bit_unread() {
+	lone_store
+	flip 1 $RIGHT $WRONG
+	is_cured 1 'a value' 1
+}
+t "raft-etcd: a flipped bit that nobody reads is found" t_etcd_flipped_bit_unread
+
+t_etcd_flipped_deadline() {
+	local odd sound id_and_ttl='LEASE-ID\x58\x02\0\0\0\0\0\0' id=$((0x44492d455341454c))
+	store_up
+	call 1 lease/grant "{\"ID\":\"$id\",\"TTL\":600}" | grep -q revision
+	call "$odd" kv/put "{\"key\":\"key2\",\"lease\":\"$id\"}" | grep -q revision
+	nap 5
+	takes_writes "$odd"
+	flip "$odd" "$id_and_ttl" "$id_and_ttl"'\0\0\0\0\0\0\0\0'
+	is_cured "$odd" 'a lease' 1
+	call "$sound" kv/range '{"key":"key2"}' | grep -q "$id" || fail "the lease's key is gone"
+	mark
+	agree state 1 2 3
+}
+t "raft-etcd: a damaged deadline on a follower ends no lease" t_etcd_flipped_deadline
+
+t_etcd_crash_counts() {
+	lone_store
+	kill -SEGV "$(<"$TMP/pid1")"
+	daemon_says 1 '^exit 139$'
+	is "$(drift_verdict 1) $(stops 1)" " 1" "the verdict and the stops after a crash"
+	daemons 1
+	kill "$(<"$TMP/pid1")"
+	daemon_says 1 '^exit 143$'
+	is "$(stops 1)" 1 "the stops after SIGTERM"
+}
+t "raft-etcd: a crash counts as a stop, and SIGTERM does not" t_etcd_crash_counts
+
+# A release without checksums could save a flipped bit. Such a snapshot loads, but the next one
+# would lack keys.
+t_etcd_damage_repeats() {
+	local n index
+	lone_store
+	for n in 2 3 4 5; do call 1 kv/put "{\"key\":\"key$n\"}" | grep -q revision; done
+	call 1 kv/compaction '{"revision":4}' | grep -q revision
+	fill 2
+	kill_daemon 1
+	fill 1
+	index=$(ctl 1 snapshot g --save "$TMP/state" | grep -oP '\d+' | tail -n 1)
+	# The mod_revision of key5 becomes 2 instead of 6.
+	LC_ALL=C sed -i 's/\x10\x06\x18\x06/\x10\x06\x18\x02/' "$TMP/state"
+	ctl 1 snapshot g --file "$TMP/state" --index $((index + 1)) --force
+	fill 2
+	for n in 1 2; do
+		daemon 1 --user nobody
+		shows 1 outvoted_stops $n
+		daemon_says 1 'the index is damaged in memory, so the daemon ends'
+		daemon_says 1 '^exit 1$'
+	done
+	is "$(raft_get g 1 snapshot)" $((index + 1)) "the snapshot"
+
+	ctl 1 backup g "$TMP/backup"
+	daemon 1 --user nobody --ignore-damage
+	daemon_says 1 'answers and snapshots may be wrong'
+	within 20 takes_writes 1
+	is "$(value 1) $(stops 1)" "$RIGHT 2" "the value and the stops"
+}
+t "raft-etcd: a check that fails again ends each daemon, until the operator overrides it" t_etcd_damage_repeats
+
+# --- The kernel's cache ------------------------------------------------------
+
+# Small commands are copied in runs, and a large one by itself.
+flip_entries() {
+	local index
+	for index in $(sed -n '1p; 10p; $p' "$TMP/indexes"); do echo "flip $index" >"$(hooks 1)"; done
+}
+propose_entries() {
+	{ seq -f "$1%g" 20; printf '%02000d\n' 0; } | tee "$TMP/proposed" | propose g 1 >"$TMP/indexes"
+}
+replays_them() { ctl 1 tail g --no-follow | cmp - "$TMP/proposed"; }
+
+t_flipped_entry() {
+	cluster g 1 -s 2M
+	propose_entries a
+	replays_them
+	! klog_has 'in memory' || fail "an intact entry is reported"
+	flip_entries
+	replays_them
+	klog_gets "entry $(head -n 1 "$TMP/indexes") is damaged in memory, so it is read from the disk"
+}
+t "a command that is damaged in the kernel's cache is replayed from the disk" t_flipped_entry
+
+t_flipped_loaded_entry() {
+	cluster g 1 -s 2M
+	propose_entries a
+	raft_down g 1
+	raft_up g 1
+	raft_wait_leader g 1 >/dev/null
+	flip_entries
+	replays_them
+}
+t "so is one that the node has loaded at its start" t_flipped_loaded_entry
+
+t_flipped_entry_of_paused_reader() {
+	cluster g 1 -s 2M
+	echo first | propose g 1 -q
+	# The reader must not wait for the disk, so the kernel reads each entry in the background.
+	ns 1 python3 -S - "$TMP/resume" >"$TMP/read" <<-'END' &
+		import os, select, struct, sys, time
+		device, room = os.open("/dev/raft", os.O_RDONLY), bytearray(65536)
+		os.read(device, len(room))
+		print("paused", file=open(sys.argv[1] + ".ready", "w"))
+		while not os.path.exists(sys.argv[1]):
+		    time.sleep(1)
+		refusals = 0
+		while select.select([device], [], [], 5)[0]:
+		    try:
+		        records = room[:os.preadv(device, [room], -1, os.RWF_NOWAIT)]
+		    except BlockingIOError:
+		        records, refusals = b"", refusals + 1
+		        time.sleep(0.1)
+		    while records:
+		        head, size = struct.unpack_from("II", records)
+		        print(records[head:head + size].decode())
+		        records = records[head + (size + 7) // 8 * 8:]
+		sys.exit(refusals < 3)
+	END
+	until_true test -e "$TMP/resume.ready"
+	propose_entries b
+	flip_entries
+	nap 2
+	touch "$TMP/resume"
+	wait $! || fail "the reader has failed, or has waited for the disk"
+	cmp "$TMP/read" "$TMP/proposed"
+}
+t "so is one that a paused reader gets, even if that must not sleep" t_flipped_entry_of_paused_reader
