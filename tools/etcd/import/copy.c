@@ -110,7 +110,7 @@ static void leases_measure(void)
 	for (struct source_lease *l = source.leases; l < source.leases + source.n_leases; l++) {
 		if (!l->ttl)
 			continue;
-		attempt.bytes += sizeof(struct lease);
+		attempt.bytes += LEASE_BYTES;
 		attempt.hash = hash_add(attempt.hash, &lease_message,
 					&(struct lease_request){ l->id, l->ttl });
 	}
