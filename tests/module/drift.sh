@@ -44,5 +44,3 @@ agree() {
 	compared "$@"
 	for i in "${@:2}"; do is "$(output drift_verdict "$i")" "" "the verdict of node $i"; done
 }
-
-flip() { "$TOP/tests/module/progs/flip.py" "$@"; }
