@@ -95,6 +95,25 @@ serves_all() {
 
 stores_newest_format() { grep -q 'stores format 4' "$TMP/daemon.$1"; }
 
+# Each daemon verifies its store as it saves it. One then loads that snapshot, and all must agree.
+saves_store() {
+	local i last
+	last=$(raft_get store 1 last)
+	for i in 1 2 3; do ctl $i set -g store SnapshotAt=1; done
+	until_true has_saved_beyond "$last"
+	daemon_down 1
+	mark
+	daemon_up 1
+	has_store 1
+	group=store agree state 1 2 3
+	for i in 1 2 3; do is "$(raft_get store $i outvoted_stops)" 0 "the stops on machine $i"; done
+}
+has_saved_beyond() {
+	local i
+	printf '%040000d\n' 0 | ctl 1 propose -g store -q -
+	for i in 1 2 3; do [ "$(raft_get store $i snapshot)" -gt "$1" ] || return; done
+}
+
 # Machine 4 has left. Its old configuration, even with a list of peers, must not begin a new group.
 stays_away() {
 	cp -p "$TMP"/node4/etc/plain.left-*/plain.{conf,key} "$TMP/node4/etc"
@@ -120,7 +139,7 @@ t_whole() {
 	boot 1 2 3
 	serves_all 1 2 3
 	for i in 1 2 3; do ! has_group store || until_true stores_newest_format $i; done
-	! has_group store || group=store agree state 1 2 3
+	! has_group store || saves_store
 	! grep -qs ^left "$TMP/node4/lib/plain.place" || stays_away
 	[ ! -e "$TMP/node4/etc/total.leaving" ] || finishes_leaving
 	[ -e "$KEPT/plain.token" ] || return 0
