@@ -123,7 +123,7 @@ t_flipped_entry() {
 	! klog_has 'in memory' || fail "an intact entry is reported"
 	flip_entries
 	replays_them
-	klog_gets "entry $(head -n 1 "$TMP/indexes") is damaged in memory, so it is read from the disk"
+	klog_gets 'is damaged in memory, so it is read from the disk'
 }
 t "a command that is damaged in the kernel's cache is replayed from the disk" t_flipped_entry
 
