@@ -113,6 +113,7 @@ static void compare_cases(int dev, int read_only)
 	COMPARE(dev, -EINVAL, "with a reserved field", .word = { 1 }, .reserved = 1);
 	COMPARE(dev, -EINVAL, "with a first word of 0", .word = { 0, 1 });
 	COMPARE(dev, -EINVAL, "with too large a word", .word = { 1, [6] = RAFT_NOTE_MAX + 1 });
+	COMPARE(dev, -EINVAL, "with uncompared above 1", .word = { 1 }, .uncompared = 2);
 	COMPARE(read_only, -EBADF, "on a file for reading", .word = { 1 });
 	COMPARE(dev, 0, "with the largest word", .word = { RAFT_NOTE_MAX });
 }
