@@ -22,7 +22,7 @@ static_assert(RAFT_NODES_MAX == RAFT_MAX_NODES);
 static int compare_check(const struct raft_ioc_compare *call)
 {
 	if (call->flags & ~RAFT_COMPARE_FLAGS || call->verdict & ~RAFT_STATUS_VERDICTS ||
-	    call->reserved || !call->word[0])
+	    call->reserved || !call->word[0] || call->uncompared > 1)
 		return -EINVAL;
 	for (int i = 0; i < RAFT_NOTE_WORDS; i++)
 		if (call->word[i] > RAFT_NOTE_MAX)

@@ -19,6 +19,8 @@ struct raft_ioc_status;
  * @peer: a member whose replica differs, or 0
  * @first: the difference was found from this index
  * @last: up to this index
+ * @release: the program's release, or 0
+ * @uncompared: the replica waits for its first comparison
  */
 struct raft_verdict {
 	struct hlist_node node;
@@ -26,6 +28,8 @@ struct raft_verdict {
 	u32 peer;
 	u64 first;
 	u64 last;
+	u32 release;
+	bool uncompared;
 };
 
 /**
@@ -54,6 +58,7 @@ void raft_compare_exchange(struct raft_group *g, struct raft_verdict *v,
 			   struct raft_ioc_compare *call);
 void raft_compare_withdraw(struct raft_group *g, struct raft_verdict *v);
 void raft_compare_note_fit(struct raft_group *g, const struct raft_verdict *v);
+u32 raft_compare_release(struct raft_group *g, u32 node);
 void raft_compare_status(struct raft_group *g, struct raft_ioc_status *s);
 
 #endif /* _RAFT_GROUP_COMPARE_H */
