@@ -45,6 +45,7 @@ bool is(const struct raftko_reply *reply, enum raftko_outcome outcome, int error
 void test_barriers(void);
 void test_batches(void);
 void test_hold(void);
+void test_startup(void);
 void test_drift(void);
 void test_owner(void);
 void test_requests(void);

@@ -200,6 +200,30 @@ def test_the_proposer_learns_why_apply_failed():
     assert "failed at index 2: ZeroDivisionError" in seen[0] and seen[1] == 1
 
 
+def test_a_failure_names_its_function():
+    def catch_up(**methods):
+        group = raftko.TestGroup(3)
+        group.cut(2)
+        with blocking(group, 1, Total()) as one, blocking(group, 2, total_with(**methods)) as two:
+            one.propose(b"1")
+            one.snapshot()
+            group.heal(2)
+            two.propose(b"1")
+            two.snapshot()
+
+    for name, text in (("apply", "failed at index 3"),
+                       ("load", "failed with the state at index 2"),
+                       ("save", "failed with the state at index 3")):
+        with raises(OSError, name + r"\(\) " + text + ": ZeroDivisionError"):
+            catch_up(**{name: lambda *_: 1 / 0})
+
+
+def test_a_release_has_32_bits():
+    for release in (-1, 2**32, "2"):
+        with raises(ValueError, "release must be"):
+            raftko.BlockingNode(Total(), "total", release=release)
+
+
 async def test_async_callbacks_run_or_are_refused():
     async def on_leader(status):
         raise KeyError(await node.propose(b"%d" % status.leader))

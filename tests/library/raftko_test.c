@@ -159,6 +159,7 @@ int main(void)
 	test_batches();
 	test_hold();
 	test_drift();
+	test_startup();
 	test_owner();
 	return tap_done();
 }

@@ -143,7 +143,7 @@ class Node(Handle):
             if task.cancelled() or not (error := task.exception()):
                 return
             if self.running:
-                self._stop(error)
+                self._stop(error, "on_leader()")
             elif task in self._stepping_down:
                 log.error("on_leader has failed", exc_info=error)
 
