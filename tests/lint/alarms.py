@@ -19,7 +19,8 @@ KINDS = [
      r"alert_fires \S+ (\w+)"),
     ("alert_ends", "tools/dist/monitoring/alerts.yml", r"- alert: (\w+)", r"alert_ends \S+ (\w+)"),
     ("status_says", "tools/raftctl/status/status*.c tools/raftctl/common/alarm.c "
-     "tools/raftctl/common/moved.c tools/raftctl/common/conditions.c",
+     "tools/raftctl/common/moved.c tools/raftctl/common/conditions.c "
+     "tools/raftctl/status/replicas.c",
      r'"  (?!ALARM +node %u %s)([A-Z]{3,} [^"]*)"',
      r"status_says \S+ " + QUOTED),
     # The table that completes "ALARM node %u %s".

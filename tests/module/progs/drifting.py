@@ -18,6 +18,7 @@ parser.add_argument("--invalid", help="the result of an invalid command")
 parser.add_argument("--says-leader", action="store_true", help="in each result")
 parser.add_argument("--digest", choices=["quick", "slow", "failing"])
 parser.add_argument("--version", type=int, default=0)
+parser.add_argument("--release", type=int, default=0)
 parser.add_argument("--every", type=float, help="seconds between packed commands of its own")
 options = parser.parse_args()
 
@@ -46,7 +47,7 @@ async def main():
     asyncio.get_running_loop().add_signal_handler(
         signal.SIGUSR1, lambda: setattr(state, "hidden", state.hidden + 1))
     async with raftko.Node(state, "total", "g", pack=True, version=options.version,
-                           digest=options.digest and Drifting.digest,
+                           digest=options.digest and Drifting.digest, release=options.release,
                            on_leader=lambda status: setattr(state, "leads", status.is_leader)
                            ) as node:
         while options.every:

@@ -28,6 +28,9 @@ bool ctl_path(const struct raft_ioc_peer *p, const struct raft_ioc_peer *before,
 /* others.c */
 int ctl_others(const struct ctl_snapshot *snap, bool json);
 
+/* replicas.c */
+void ctl_replicas_print(FILE *out, const struct ctl_snapshot *snap);
+
 /* serving.c */
 #define CTL_SERVING_HERE	0x1	/* --programs */
 #define CTL_SERVING_ELSEWHERE	0x2	/* --may-stop */
@@ -39,6 +42,7 @@ int ctl_others(const struct ctl_snapshot *snap, bool json);
  * @index: the index of a read barrier, which a state machine must have applied
  * @cause: why the check fails; its word is NULL if the check passes
  * @is_final: waiting will not remove @cause
+ * @awaits_comparison: a replica here is new, and has not been compared yet
  * @lacks_program: only other members have a program
  * @trusts_leader: the leader's fitness stands in for a claim that the log has dropped
  * @has_conflict: another machine answers for an address of the service
@@ -53,6 +57,7 @@ struct ctl_serving {
 	uint64_t index;
 	struct ctl_health cause;
 	bool is_final;
+	bool awaits_comparison;
 	bool lacks_program;
 	bool trusts_leader;
 	bool has_conflict;

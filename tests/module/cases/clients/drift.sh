@@ -4,24 +4,13 @@
 # drift.sh - libraftko reports replicas that differ, reports no others, and stops none.
 # machine: um
 
-# shellcheck source=tests/module/drift.sh
-. "$TOP/tests/module/drift.sh"
-# shellcheck source=tests/module/machines.sh
-. "$TOP/tests/module/machines.sh"
+# shellcheck source=tests/module/drifting.sh
+. "$TOP/tests/module/drifting.sh"
 
 # Fewer heartbeats make the minutes between two checks cheaper to simulate.
 # shellcheck disable=SC2034 # read by raft_conf
 RAFT_ET=3s
 
-# replica I [OPTION...]: starts drifting.py on node I, with its output in $TMP/saidI.
-replica() {
-	use_python_package
-	nsenter "--net=/run/netns/n$1" "$TOP/tests/module/progs/drifting.py" "${@:2}" 2>>"$TMP/said$1" &
-	replicas[$1]=$!
-	mark
-}
-replicas_up() { local i; for i in 1 2 3; do replica $i "$@"; done; }
-replica_down() { kill -KILL "${replicas[$1]}"; wait "${replicas[$1]}" 2>/dev/null || :; }
 metric() { ctl "$1" metrics | sed -n "s/^raft_replica_$2{.*} //p"; }
 leader_is_not() { [[ $(raft_get g "$1" leader) != @(0|"$1") ]]; }
 
@@ -224,7 +213,7 @@ t_drift_not_compared() {
 	agree results 1 2 3
 	is "$(ctl 3 show g state_compared_ns)" never "the age with a failing digest"
 	minutes=70 alert_fires 3 RaftReplicaNotCompared
-	passes 3 --programs
+	unhealthy 3 3 'NOT COMPARED' --programs
 	replica_down 3
 	replica 3 --digest quick --version 2
 	agree state 3
