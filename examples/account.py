@@ -4,7 +4,8 @@
 
 Version 1 knows "deposit N", and version 2 adds "withdraw N".  Once all nodes run version 2:
 
-    raftctl propose -g GROUP --result needs version 2
+    [ "$(raftctl show GROUP lowest_release)" -ge 2 ] &&
+        raftctl propose -g GROUP --result needs version 2
 
 Before that command, both versions reject a withdrawal, so a node can be rolled back.  After it,
 version 1 stops, instead of skipping withdrawals and saving a wrong balance."""
@@ -42,19 +43,24 @@ class Account:
             return b"invalid in version %d\n" % self.needs
         return b"%d\n" % self.balance
 
+    def digest(self) -> bytes:
+        # Both versions give the same digest, so a new replica is compared with the old ones.
+        return b"%d %d" % (self.needs, self.balance)
+
     def save(self, out: BinaryIO) -> None:
         out.write(b"%d\n%d\n" % (self.needs, self.balance))
 
     def load(self, source: BinaryIO) -> None:
         # The version comes first, because a newer program may change the rest of the format.
         self.require(int(source.readline()))
-        self.balance = int(source.read())
+        self.balance = int(source.readline())
 
 
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     try:
-        raftko.run(Account(), "account", sys.argv[1])
+        raftko.run(Account(), "account", sys.argv[1], digest=Account.digest,
+                   release=Account.VERSION)
     except OSError as error:
         sys.exit(f"account.py: {error.strerror}")

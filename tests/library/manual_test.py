@@ -7,6 +7,8 @@ import re
 import textwrap
 from pathlib import Path
 
+import raftko
+from account import Account
 from harness import main
 from raftko._session import CLOSED
 
@@ -53,6 +55,45 @@ def test_the_background_save_of_the_recipes_agrees_with_a_twin():
     test, *_ = blocks(tutorial[tutorial.index("\nTest it without the module\n"):])
     save, *_ = blocks(recipes[recipes.index("\nA large state\n"):])
     exec(server + save + "Tickets.save = save\n" + test, {"__name__": "recipe"})
+
+
+def upgrade(title):
+    """Runs version 2 of the account beside the version 3 of that section, and then switches it on.
+
+    The group compares all results and digests.  Node 3 gets each state from a snapshot."""
+    page = (HERE / "new-version.rst").read_text()
+    names = {"Account": Account}
+    exec(blocks(page[page.index(f"\n{title}\n"):])[0], names)
+    *_, kind = names.values()
+    group, machine = raftko.TestGroup(3), kind()
+
+    def node(number, state):
+        return raftko.BlockingNode(state, "account", group.node(number), digest=type(state).digest)
+
+    def overdraw(state):
+        group.cut(3)
+        result = new.propose(b"withdraw 5")
+        new.snapshot()
+        group.heal(3)
+        with node(3, state) as late:
+            late.propose(b"deposit 0")
+        return result
+
+    with node(1, machine) as new, node(2, Account()) as old:
+        assert new.propose(b"needs version 2") == b"version 2\n"
+        assert overdraw(Account()) == old.propose(b"deposit 0") == b"-5\n"
+        assert new.propose(b"needs version 3") == b"version 3\n"
+        return machine, overdraw(kind())
+
+
+def test_a_new_field_counts_only_once_it_is_switched_on():
+    machine, result = upgrade("A new field")
+    assert machine.digest() == b"3 -10 1" and result == b"-10\n"
+
+
+def test_a_fix_leaves_the_old_commands_alone():
+    machine, result = upgrade("The fix of a bug")
+    assert machine.balance == -5 and result == b"not enough money\n"
 
 
 def test_the_man_page_lists_the_errors_of_a_closed_session():

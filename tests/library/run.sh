@@ -13,7 +13,7 @@ python=${PYTHON:-/usr/bin/python3}
 
 run make -s -C "$top" tools-install "DESTDIR=$stage" LIBDIR=/usr/lib PYTHONDIR=/python
 is "$rc" 0 "make tools-install"
-cp "$top"/tests/library/*.py "$top"/Documentation/use/{state-machine,recipes}.rst \
+cp "$top"/tests/library/*.py "$top"/Documentation/use/{state-machine,recipes,new-version}.rst \
 	"$stage"/usr/share/man/man3/raftko.3 "$stage"/usr/share/doc/*raftko*/examples/* "$tmp"
 cd "$tmp" || exit 2
 chmod -R a+rX .
