@@ -74,7 +74,7 @@ releases_are() { is "$(ctl 2 status demo | grep -oP '\(release \K\d+' | xargs)" 
 # all_agree VERSION: no answer was wrong, and every machine has the predicted balance in that version.
 all_agree() {
 	local i balance version
-	is "$(<"$TMP/wrong")" "" "machines with a wrong answer"
+	is "$(output cat "$TMP/wrong")" "" "machines with a wrong answer"
 	read -r balance version <"$TMP/model"
 	is "$version" "$1" "the version that the client has met"
 	((balance)) || fail "the client has had no answer"

@@ -41,7 +41,8 @@ void ctl_replicas_print(FILE *out, const struct ctl_snapshot *snap)
 		any_works |= p->flags & RAFT_PEER_FIT;
 	}
 	putc('\n', out);
-	/* A script may take the snapshots and never report, so warn only where libraftko ran. */
+	/* A script that takes snapshots never reports, so warn only if libraftko has run. */
 	if (snap->st.results_compared_ns && !any_works)
-		fputs("  WARNING  no member has a working replica: read the program's journal\n", out);
+		fputs("  WARNING  no member has a working replica: read the program's journal\n",
+		      out);
 }
