@@ -141,10 +141,10 @@ t_release_all_dead() {
 	status_says "$leader" "^  replicas .*node $leader no report"
 	no_warning "one stopped replica"
 	for i in $(others 3 "$leader"); do replica_down "$i"; done
-	for i in 1 2 3; do status_says $i '^  WARNING  no member has a working replica'; done
+	for i in 1 2 3; do status_says $i '^  WARNING +no member has a working replica'; done
 	! seq -f %030000g 300 | propose g 1 -q --timeout 3s 2>/dev/null || fail "the log does not fill up"
 	nap 10
-	for i in 1 2 3; do status_has $i '^  WARNING  no member has a working replica'; done
+	for i in 1 2 3; do status_has $i '^  WARNING +no member has a working replica'; done
 	replica 2
 	until_true status_has 1 'node 2 fit'
 	until_true status_has 3 'node 2 fit'
