@@ -92,23 +92,23 @@ int output_write(const struct output *out, const void *buf, size_t len)
  * Keep the old file as PATH.kept-N, with a hard link. On a file system without hard links, such as
  * FAT, rename the file instead. PATH is then missing for a moment.
  */
-static int keep_old(struct output *out)
+int output_keep(const char *path, char kept[PATH_MAX])
 {
 	struct stat st;
 	int n = 0;
 
 	do {
-		if (snprintf(out->kept, PATH_MAX, "%s.kept-%d", file.path, ++n) >= PATH_MAX)
+		if (snprintf(kept, PATH_MAX, "%s.kept-%d", path, ++n) >= PATH_MAX)
 			return -ENAMETOOLONG;
-	} while (!lstat(out->kept, &st));
-	if (link(file.path, out->kept) && (errno == EEXIST || rename(file.path, out->kept)))
+	} while (!lstat(kept, &st));
+	if (link(path, kept) && (errno == EEXIST || rename(path, kept)))
 		return -errno;
 	return 0;
 }
 
 static int commit_beside_old(struct output *out)
 {
-	int err = fsync(out->fd) ? -errno : keep_old(out);
+	int err = fsync(out->fd) ? -errno : output_keep(file.path, out->kept);
 
 	if (err)
 		return err;
