@@ -60,6 +60,7 @@ static void header_json(struct raft_json *j, const struct backup_info *info)
 	raft_json_u64(j, "node_id", info->node_id);
 	raft_json_u64(j, "date_ms", info->date_ms);
 	raft_json_bool(j, "local", info->flags & BACKUP_LOCAL);
+	raft_json_bool(j, "drifted", info->flags & BACKUP_DRIFTED);
 	raft_json_u64(j, "last", info->last);
 	raft_json_u64(j, "snapshot_index", info->snapshot_index);
 	raft_json_u64(j, "snapshot_bytes", info->snapshot_bytes);

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -93,30 +92,9 @@ static bool is_stderr(int fd)
 	       st.st_dev == err.st_dev && st.st_ino == err.st_ino;
 }
 
-/*
- * Return why the file at @path may have data that the new backup lacks, or NULL. Comparing group
- * ids is not enough, because a recreated group can have its old id. Such a group has another
- * @history (its creation date). With a module that lacks that field, only a lower last index
- * reveals the new group.
- */
-static const char *reason_to_keep(const char *path, const struct backup_info *new)
-{
-	struct backup_reader old = { .in = fopen(path, "re") };
-	int err = old.in ? backup_read_header(&old) : -errno;
-
-	free(old.sessions);
-	if (old.in)
-		fclose(old.in);
-	if (err)
-		return err == -ENOENT || err == -EMEDIUMTYPE ? NULL : "an unreadable backup";
-	if (old.info.group_id != new->group_id || old.info.history != new->history)
-		return "a backup of another group";
-	return old.info.last > new->last ? "a backup with later entries" : NULL;
-}
-
 static int backup(struct backup_job *job, const char *group, const char *path)
 {
-	const char *old = NULL;
+	struct old_backup old = { };
 	struct output out;
 	FILE *summary;
 	bool quiet;
@@ -134,14 +112,14 @@ static int backup(struct backup_job *job, const char *group, const char *path)
 	job->file = out.fd;
 	code = out.is_file ? take(job, group, path) : take_through_spool(job, group, &out);
 	if (!code && out.is_file)
-		old = reason_to_keep(path, &job->info);
-	out.keep_old = old;
+		old_backup_examine(&old, path, &job->info);
+	out.keep_old = old.reason;
 	code = output_close(&out, code);
 	if (code)
 		return code;
 	ctl_changed();
-	if (old)
-		ctl_warn("%s was %s, which is now in %s", path, old, out.kept);
+	if (old.reason)
+		old_backup_settle(&old, path, out.kept);
 	if (quiet)
 		return CTL_OK;
 	summary = out.is_file ? stdout : stderr;
@@ -159,6 +137,8 @@ static int ctl_backup(int argc, char **argv)
 	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'L')
 			job.local = true;
+		else if (c == 'f')
+			job.force = true;
 		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &job.timeout_ms))
 			return CTL_USAGE;
 	}
@@ -177,6 +157,7 @@ const struct ctl_command ctl_backup_command = {
 		{ 'L', "--local", NULL,
 		  "without a quorum: copy this node's data, which may\n"
 		  "lack the latest commands" },
+		{ 'f', "--force", NULL, "even if this node's replica has drifted" },
 		{ }
 	},
 };
