@@ -4,11 +4,10 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "backup_format.h"
+#include "archive.h"
 #include "raftdump.h"
 
 /* A pipe is assumed to hold a backup, because logs and snapshots need a seekable file. */
@@ -67,16 +66,17 @@ static void header_json(struct raft_json *j, const struct backup_info *info)
 	raft_json_u64(j, "commands", info->commands);
 }
 
-static int dump_json(struct backup_reader *r, struct raft_json *j)
+static int dump_json(struct archive_chain *chain, const char *path, struct raft_json *j)
 {
-	int err = backup_read_header(r);
+	const struct backup_reader *r = &chain->all;
+	int err = archive_read_header(chain, path);
 
 	raft_json_init(j, stdout);
 	raft_json_open(j, NULL, '{');
 	if (!err) {
 		header_json(j, &r->info);
 		raft_json_open(j, "entries", '[');
-		err = backup_read_body(r);
+		err = archive_read_body(chain);
 		raft_json_close(j, ']');
 	}
 	raft_json_str(j, "backup", !err ? "whole" : err == -EILSEQ ? "damaged" : "unreadable");
@@ -87,9 +87,11 @@ static int dump_json(struct backup_reader *r, struct raft_json *j)
 	return err;
 }
 
-static int dump_text(struct backup_reader *r, FILE *out)
+static int dump_text(struct archive_chain *chain, const char *path, FILE *out)
 {
-	int err = backup_read_header(r);
+	const struct backup_reader *r = &chain->all;
+	int err = archive_read_header(chain, path);
+	char first[ARCHIVE_NAME_LEN];
 
 	if (!err) {
 		fputs("backup of ", out);
@@ -100,23 +102,28 @@ static int dump_text(struct backup_reader *r, FILE *out)
 			fputs("\nno snapshot", out);
 		fprintf(out, ", %" PRIu64 " command%s\n", r->info.commands,
 			r->info.commands == 1 ? "" : "s");
-		err = backup_read_body(r);
+		if (chain->n_links)
+			fprintf(out, "%zu files, from %s\n", chain->n_links,
+				archive_name_format(&chain->links[chain->n_links - 1].name, first));
+		err = archive_read_body(chain);
 	}
 	fprintf(out, "%s\n", err ? r->why : "whole");
 	return err;
 }
 
-int backup_dump(struct dump *d)
+int backup_dump(struct dump *d, const char *path)
 {
-	struct backup_reader r = { .in = fdopen(d->fd, "r"), .command = print_command, .arg = d };
+	struct archive_chain chain = {
+		.all = { .in = fdopen(d->fd, "r"), .command = print_command, .arg = d } };
 	int err;
 
-	if (!r.in) {
+	if (!chain.all.in) {
 		perror("raftdump");
 		return EXIT_TROUBLE;
 	}
-	err = d->json ? dump_json(&r, &d->j) : dump_text(&r, d->raw ? stderr : stdout);
-	free(r.sessions);
+	err = d->json ? dump_json(&chain, path, &d->j) :
+			dump_text(&chain, path, d->raw ? stderr : stdout);
+	archive_chain_free(&chain);
 	if (fflush(stdout) || ferror(stdout)) {
 		perror("raftdump: stdout");
 		return EXIT_TROUBLE;

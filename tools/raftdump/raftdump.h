@@ -41,7 +41,7 @@ struct dump {
 };
 
 bool is_backup(int fd);
-int backup_dump(struct dump *d);
+int backup_dump(struct dump *d, const char *path);
 
 bool is_snapshot(int fd, uint64_t size);
 int snapshot_dump(int fd, bool raw, bool json);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * backup.c - raftctl backup NAME FILE.  tools/lib/backup.c copies the data.
+ * backup.c - raftctl backup NAME FILE|FOLDER/.  tools/lib/backup.c copies the data.
  */
 #include "log.h"
 
@@ -10,8 +10,6 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include "backup_format.h"
 
 #define TIMEOUT_MS	10000
 
@@ -92,16 +90,21 @@ static bool is_stderr(int fd)
 	       st.st_dev == err.st_dev && st.st_ino == err.st_ino;
 }
 
-static int backup(struct backup_job *job, const char *group, const char *path)
+static void print_summary(FILE *out, const struct backup_info *info)
+{
+	fputs("backed up ", out);
+	backup_describe(out, info);
+	putc('\n', out);
+}
+
+static int backup_to_file(struct backup_job *job, const char *group, const char *path)
 {
 	struct old_backup old = { };
 	struct output out;
-	FILE *summary;
 	bool quiet;
 	int code;
 
-	code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?:
-	       output_open(&out, path, true);
+	code = output_open(&out, path, true);
 	if (code)
 		return code;
 	/*
@@ -120,13 +123,45 @@ static int backup(struct backup_job *job, const char *group, const char *path)
 	ctl_changed();
 	if (old.reason)
 		old_backup_settle(&old, path, out.kept);
-	if (quiet)
-		return CTL_OK;
-	summary = out.is_file ? stdout : stderr;
-	fputs("backed up ", summary);
-	backup_describe(summary, &job->info);
-	putc('\n', summary);
+	if (!quiet)
+		print_summary(out.is_file ? stdout : stderr, &job->info);
 	return CTL_OK;
+}
+
+static int backup_to_folder(struct backup_job *job, const char *group, const char *path)
+{
+	struct backup_folder folder;
+	struct ctl_snapshot snap;
+	int code = ctl_snapshot(job->device, group, &snap);
+
+	if (code)
+		return code;
+	code = backup_folder_open(&folder, path, job, snap.st.snapshot_bytes) ?:
+	       take(job, group, path) ?: backup_folder_commit(&folder, &job->info);
+	backup_folder_close(&folder);
+	if (code)
+		return code;
+	ctl_changed();
+	if (job->has_gap)
+		ctl_warn("warning: the log has dropped commands after index %ju, so this is a full backup: if that is frequent, enlarge the log",
+			 (uintmax_t)folder.last.last);
+	print_summary(stdout, &job->info);
+	printf("added %s%s\n", path, folder.added);
+	return CTL_OK;
+}
+
+static int backup(struct backup_job *job, const char *group, const char *path)
+{
+	bool is_folder = path[strlen(path) - 1] == '/';
+	struct stat st;
+
+	if (!is_folder && strcmp(path, "-") && !stat(path, &st) && S_ISDIR(st.st_mode)) {
+		ctl_warn("%s: is a directory: name a file, or add a slash to add a file to it",
+			 path);
+		return CTL_FAILED;
+	}
+	return ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?:
+	       (is_folder ? backup_to_folder(job, group, path) : backup_to_file(job, group, path));
 }
 
 static int ctl_backup(int argc, char **argv)
@@ -150,7 +185,7 @@ static int ctl_backup(int argc, char **argv)
 const struct ctl_command ctl_backup_command = {
 	.name = "backup",
 	.run = ctl_backup,
-	.args = "NAME FILE|- [OPTION...]",
+	.args = "NAME FILE|FOLDER/|- [OPTION...]",
 	.help = "write all acknowledged data of a running group to one file",
 	.options = (const struct ctl_option[]) {
 		{ 't', "-t, --timeout", "TIME", "how long to wait for a quorum, default 10s" },

@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup_format.h"
-
 static const char has_later_entries[] = "a backup with later entries";
 
 /*
@@ -29,9 +27,7 @@ static const char *reason_to_keep(const char *path, const struct backup_info *ne
 	struct backup_reader old = { .in = fopen(path, "re") };
 	int err = old.in ? backup_read_header(&old) : -errno;
 
-	free(old.sessions);
-	if (old.in)
-		fclose(old.in);
+	backup_reader_close(&old);
 	*info = old.info;
 	if (err)
 		return err == -ENOENT || err == -EMEDIUMTYPE ? NULL : "an unreadable backup";
