@@ -30,7 +30,7 @@ put() {
 		return
 	fi
 	install -Dv -m "$1" "$2" "$target"
-	[[ $2 != "$dist"/* ]] || sed -i "s|@SBINDIR@|$SBINDIR|g" "$target"
+	[[ $2 != "$dist"/* ]] || sed -i "s|@SBINDIR@|$SBINDIR|g; s|@PREFIX@|$PREFIX|g" "$target"
 }
 
 tools() {
@@ -42,6 +42,7 @@ tools() {
 		raft-metrics.service raft-metrics.timer raft-backup@.service raft-backup@.timer; do
 		put 644 $dist/systemd/$file "$units/"
 	done
+	put 755 $dist/systemd/backup-days.sh "$PREFIX/share/raft/"
 	put 644 $dist/systemd/raft.modules-load.conf "$PREFIX/lib/modules-load.d/raft.conf"
 	put 644 $dist/dracut/raft.conf "$PREFIX/lib/dracut/dracut.conf.d/"
 	put 644 $dist/udev/60-raft.rules "$PREFIX/lib/udev/rules.d/"

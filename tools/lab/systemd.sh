@@ -36,6 +36,7 @@ systemd_fstab() {
 		"machine /sys sysfs rw" "machine /sys/fs/cgroup cgroup2 rw" \
 		"$SYSTEMD_STAGE/usr/local/sbin /usr/local/sbin none bind" \
 		"$SYSTEMD_STAGE/usr/lib/systemd/system /usr/lib/systemd/system none bind" \
+		"$SYSTEMD_STAGE/usr/share/raft /usr/share/raft none bind" \
 		"$SYSTEMD_STAGE/usr/lib/udev/rules.d /usr/lib/udev/rules.d none bind" \
 		"rules /etc/udev/rules.d tmpfs mode=755" "$TMP/node$1.units /etc/systemd/system none bind"
 	echo "$SYSTEMD_STAGE/journald.conf /etc/systemd/journald.conf none bind"
