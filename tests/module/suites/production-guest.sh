@@ -287,6 +287,7 @@ t_production() {
 
 	secure_store
 	check_copies
+	save_store_every_minute
 	lose_all_nodes
 	prepare_restore
 	follow all-new 'Restore the groups'

@@ -7,6 +7,9 @@
 # shellcheck source=tests/runbooks/operator.sh
 . "$TOP/tests/runbooks/operator.sh"
 
+# shellcheck source=tests/module/backups.sh
+. "$TOP/tests/module/backups.sh"
+
 COPIES=$DISK/root4/home/raft-backup/files
 SSH='ssh -i /root/.ssh/raft-backup -o StrictHostKeyChecking=accept-new'
 ETCDCTL='etcdctl --user "$(cat /etc/raft/demo.password)" --endpoints https://192.0.2.1:2379 --cacert /etc/raft/ca.crt'
@@ -49,10 +52,19 @@ check_copies() {
 	holds "monitor has no password and no key" has_no_secrets
 }
 
+# Only the backup of every minute gets the key "late".
+save_store_every_minute() {
+	minute_files store
+	on 1 "set -e; $(minute_example store 4); $ETCDCTL put late minute"
+	sleep 70
+}
+
+copy_sums() { find "$COPIES" -type f ! -name '.*' -exec cksum {} +; }
+
 lose_all_nodes() {
 	local i
 	heading 'All nodes are lost, and the newest copy of demo is of an empty group'
-	cksum "$COPIES"/*/* >"$TMP/copies"
+	copy_sums >"$TMP/copies"
 	old_password=$(<"$DISK/root1/etc/raft/demo.password")
 	for i in 1 2 3; do on $i 'systemctl poweroff' || :; done
 	for i in 1 2 3; do
@@ -99,6 +111,9 @@ prepare_restore() {
 	HAND=([1]=install_programs [7]=new_secrets)
 	substitute 'scp -p node1:/etc/raft/web.lead /etc/raft/' scp_from_node1 "cp between the machines' folders"
 	substitute 'scp -p node1:/etc/default/raft-etcd /etc/default/' scp_from_node1 "the same"
+	command=$(grep -oP '# \Kcd /home/raft-backup/files/FOLDER.*' "$PAGES/all-new.rst")
+	on 4 "${command/FOLDER/$(chosen_folder store)}" 2>&1 | tee "$TMP/newest"
+	CHOICE[store/store.Tue.backup]=store/$(grep -oP '^raftdump --check \K.*commands$' "$TMP/newest")
 	command=$(grep -oP '# \Krsync .*' "$PAGES/all-new.rst")
 	for group in "${SCOPE[@]}"; do SUBSTITUTE[${command//demo/$group}]=fetch_chosen; done
 	# The operator pastes the new key, and starts the state machine wherever a step starts raft-etcd.
@@ -121,10 +136,11 @@ prepare_protection() {
 check_new_machines() {
 	holds "demo has its last command" prints late on 3 'raftctl tail demo --last 1 --no-follow'
 	holds "raft-etcd has the key" prints bar on 2 "$ETCDCTL get foo --print-value-only"
+	holds "and that of the last minute" prints minute on 2 "$ETCDCTL get late --print-value-only"
 	holds "the old password is refused" fails on 2 "$ETCDCTL --user '$old_password' get foo"
 	holds "the counter has its total" prints 7 on 3 'raftctl propose -g total --result 1'
 	check_nodes
-	holds "the old copies are unchanged" prints '' or_none grep -vxFf <(cksum "$COPIES"/*/*) "$TMP/copies"
+	holds "the old copies are unchanged" prints '' or_none grep -vxFf <(copy_sums) "$TMP/copies"
 	holds "monitor has a new folder for each group" prints 9 eval 'ls "$COPIES" | wc -l'
 	holds "node1's key no longer reads the copies" fails on 1 "rsync -r -e '$SSH' raft-backup@monitor:. /root/all"
 	holds "no alert fires" prints '' alerts firing
