@@ -60,7 +60,7 @@ def actions(text):
     for part in re.split(r"(?m)^# ", block)[1:]:
         line, *output = part.strip().split("\n")
         command, _, condition = line.partition("  # ")
-        if re.search(r"\b(until|while) ", command):
+        if re.search(r"(?<!-)\b(until|while) ", command):
             raise ValueError("a loop could run for ever")
         yield ["type_command", condition, command.strip(), *map(pattern, output)]
 
