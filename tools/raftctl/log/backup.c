@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * backup.c - raftctl backup NAME FILE.  tools/lib/backup.c copies the data.
+ * backup.c - raftctl backup NAME FILE|FOLDER/.  tools/lib/backup.c copies the data.
  */
 #include "log.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include "backup_format.h"
 
 #define TIMEOUT_MS	10000
 
@@ -93,37 +90,21 @@ static bool is_stderr(int fd)
 	       st.st_dev == err.st_dev && st.st_ino == err.st_ino;
 }
 
-/*
- * Return why the file at @path may have data that the new backup lacks, or NULL. Comparing group
- * ids is not enough, because a recreated group can have its old id. Such a group has another
- * @history (its creation date). With a module that lacks that field, only a lower last index
- * reveals the new group.
- */
-static const char *reason_to_keep(const char *path, const struct backup_info *new)
+static void print_summary(FILE *out, const struct backup_info *info)
 {
-	struct backup_reader old = { .in = fopen(path, "re") };
-	int err = old.in ? backup_read_header(&old) : -errno;
-
-	free(old.sessions);
-	if (old.in)
-		fclose(old.in);
-	if (err)
-		return err == -ENOENT || err == -EMEDIUMTYPE ? NULL : "an unreadable backup";
-	if (old.info.group_id != new->group_id || old.info.history != new->history)
-		return "a backup of another group";
-	return old.info.last > new->last ? "a backup with later entries" : NULL;
+	fputs("backed up ", out);
+	backup_describe(out, info);
+	putc('\n', out);
 }
 
-static int backup(struct backup_job *job, const char *group, const char *path)
+static int backup_to_file(struct backup_job *job, const char *group, const char *path)
 {
-	const char *old = NULL;
+	struct old_backup old = { };
 	struct output out;
-	FILE *summary;
 	bool quiet;
 	int code;
 
-	code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?:
-	       output_open(&out, path, true);
+	code = output_open(&out, path, true);
 	if (code)
 		return code;
 	/*
@@ -134,21 +115,53 @@ static int backup(struct backup_job *job, const char *group, const char *path)
 	job->file = out.fd;
 	code = out.is_file ? take(job, group, path) : take_through_spool(job, group, &out);
 	if (!code && out.is_file)
-		old = reason_to_keep(path, &job->info);
-	out.keep_old = old;
+		old_backup_examine(&old, path, &job->info);
+	out.keep_old = old.reason;
 	code = output_close(&out, code);
 	if (code)
 		return code;
 	ctl_changed();
-	if (old)
-		ctl_warn("%s was %s, which is now in %s", path, old, out.kept);
-	if (quiet)
-		return CTL_OK;
-	summary = out.is_file ? stdout : stderr;
-	fputs("backed up ", summary);
-	backup_describe(summary, &job->info);
-	putc('\n', summary);
+	if (old.reason)
+		old_backup_settle(&old, path, out.kept);
+	if (!quiet)
+		print_summary(out.is_file ? stdout : stderr, &job->info);
 	return CTL_OK;
+}
+
+static int backup_to_folder(struct backup_job *job, const char *group, const char *path)
+{
+	struct backup_folder folder;
+	struct ctl_snapshot snap;
+	int code = ctl_snapshot(job->device, group, &snap);
+
+	if (code)
+		return code;
+	code = backup_folder_open(&folder, path, job, snap.st.snapshot_bytes) ?:
+	       take(job, group, path) ?: backup_folder_commit(&folder, &job->info);
+	backup_folder_close(&folder);
+	if (code)
+		return code;
+	ctl_changed();
+	if (job->has_gap)
+		ctl_warn("warning: the log has dropped commands after index %ju, so this is a full backup: if that is frequent, enlarge the log",
+			 (uintmax_t)folder.last.last);
+	print_summary(stdout, &job->info);
+	printf("added %s%s\n", path, folder.added);
+	return CTL_OK;
+}
+
+static int backup(struct backup_job *job, const char *group, const char *path)
+{
+	bool is_folder = path[strlen(path) - 1] == '/';
+	struct stat st;
+
+	if (!is_folder && strcmp(path, "-") && !stat(path, &st) && S_ISDIR(st.st_mode)) {
+		ctl_warn("%s: is a directory: name a file, or add a slash to add a file to it",
+			 path);
+		return CTL_FAILED;
+	}
+	return ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?:
+	       (is_folder ? backup_to_folder(job, group, path) : backup_to_file(job, group, path));
 }
 
 static int ctl_backup(int argc, char **argv)
@@ -159,6 +172,8 @@ static int ctl_backup(int argc, char **argv)
 	while ((c = ctl_getopt(argc, argv)) != -1) {
 		if (c == 'L')
 			job.local = true;
+		else if (c == 'f')
+			job.force = true;
 		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &job.timeout_ms))
 			return CTL_USAGE;
 	}
@@ -170,13 +185,14 @@ static int ctl_backup(int argc, char **argv)
 const struct ctl_command ctl_backup_command = {
 	.name = "backup",
 	.run = ctl_backup,
-	.args = "NAME FILE|- [OPTION...]",
+	.args = "NAME FILE|FOLDER/|- [OPTION...]",
 	.help = "write all acknowledged data of a running group to one file",
 	.options = (const struct ctl_option[]) {
 		{ 't', "-t, --timeout", "TIME", "how long to wait for a quorum, default 10s" },
 		{ 'L', "--local", NULL,
 		  "without a quorum: copy this node's data, which may\n"
 		  "lack the latest commands" },
+		{ 'f', "--force", NULL, "even if this node's replica has drifted" },
 		{ }
 	},
 };
