@@ -112,6 +112,7 @@ long raft_ioctl_transfer(struct file *file, void __user *arg);
 long raft_ioctl_set(struct file *file, void __user *arg);
 long raft_ioctl_fence(struct file *file, void __user *arg);
 long raft_ioctl_fit(struct file *file, void __user *arg);
+long raft_ioctl_disks(struct file *file, void __user *arg);
 long raft_ioctl_compare(struct file *file, void __user *arg);
 long raft_ioctl_gate(struct file *file, void __user *arg);
 long raft_ioctl_join(struct file *file, void __user *arg);

@@ -17,7 +17,7 @@ with open(os.environ["TOP"] + "/uapi/linux/raft.h") as header:
               re.findall(r"#define RAFT_IOC_(\w+)\s+_IO\w*\(RAFT_IOC_TYPE, (\w+)", header.read())}
 # Each ioctl, with the fields after its size.  They must get the call as far as its access check.
 ALLOWED = dict.fromkeys("""FEATURES ATTACH PROPOSE WAIT STATUS READ SESSION APPLIED SNAPSHOT
-    SNAPSHOT_OPEN PROPOSE_BATCH FENCE FIT CANCEL PROGRESS COMPARE""".split(), b"")
+    SNAPSHOT_OPEN PROPOSE_BATCH FENCE FIT CANCEL PROGRESS COMPARE DISKS""".split(), b"")
 ALLOWED["ATTACH"] = b"\0\0\0\0a"
 ADMINISTRATION = [(name, b"") for name in "START STOP MEMBERS TRANSFER SET JOIN OVERRIDE".split()]
 # Arming and gating name a term that has no lease, so they have no effect on /dev/raft either.

@@ -20,5 +20,6 @@ int probe_gate(char **argv);
 int probe_one_gate(char **argv);
 int probe_slow_clock(char **argv);
 int probe_survivors(char **argv);
+int probe_disks(char **argv);
 
 #endif /* _PROBE_H */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../../../tools/lib/ioc.h"
@@ -140,6 +141,34 @@ int probe_survivors(char **argv)
 	CHECK(!has_survivors(attach(argv[1], O_RDONLY)));
 	CHECK(!raft_ioc_survivors(fd, open(argv[2], O_RDONLY)) && !has_survivors(fd));
 	CHECK(!raft_ioc_survivors(fd, root));
+	return 0;
+}
+
+/* disks GROUP DEVICE: the report of a disk lasts while an exclusive open holds it. */
+int probe_disks(char **argv)
+{
+	int fd = attach(argv[0], O_RDWR), claim = open(argv[1], O_RDONLY | O_EXCL);
+	struct raft_ioc_disks list = { .n_disks = 2 }, none = { };
+	struct stat st;
+
+	CHECK(!fstat(claim, &st));
+	list.disks[0].dev = UINT32_MAX;
+	list.disks[1].dev = st.st_rdev;
+	CHECK(raft_ioc_disks(fd, &(struct raft_ioc_disks) { .flags = 1 }) == -EINVAL);
+	CHECK(raft_ioc_disks(fd, &(struct raft_ioc_disks) { .reserved = 1 }) == -EINVAL);
+	CHECK(raft_ioc_disks(fd, &(struct raft_ioc_disks) { .n_disks = RAFT_DISKS_MAX + 1 }) ==
+	      -EINVAL);
+	list.disks[1].flags = RAFT_DISK_RAW << 1;
+	CHECK(raft_ioc_disks(fd, &list) == -EINVAL);
+	list.disks[1].flags = RAFT_DISK_RAW;
+	CHECK(!raft_ioc_disks(fd, &list) && !has_survivors(fd));
+	list.disks[1].flags = 0;
+	CHECK(raft_ioc_disks(attach(argv[0], O_RDONLY), &list) == -EBADF);
+	CHECK(!raft_ioc_disks(fd, &list) && has_survivors(fd));
+	CHECK(!raft_ioc_disks(fd, &none) && !has_survivors(fd));
+	CHECK(!raft_ioc_disks(fd, &list) && has_survivors(fd));
+	CHECK(!close(claim) && !has_survivors(fd));
+	CHECK(open(argv[1], O_RDONLY | O_EXCL) >= 0 && !has_survivors(fd));
 	return 0;
 }
 
