@@ -86,3 +86,54 @@ holder() { local i; for i in 1 2 3; do ! has_address $i || echo $i; done; }
 n_starts() { cat "$TMP"/keeper.* | grep -c 'the service starts'; }
 # metric I NAME: prints the value of this metric on node I.
 metric() { ctl "$1" metrics | sed -n "s/^$2{.*} //p"; }
+
+# still_awaited WHEN: the leader waits for node 1, well beyond the timed wait.
+still_awaited() {
+	sleep 10
+	is "$(n_starts)" 1 "the starts $1"
+	refused 1 'still stopping on node 1' ctl "$(raft_wait_leader g 1 2 3)" lead g --status
+}
+
+# node_1_leaves: runs raftctl leave on a machine that has node 1's configuration and its keeper's files.
+node_1_leaves() {
+	ln -s /run/raft "$TMP/node1.run"
+	on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft; raftctl leave g"
+}
+
+OPTIONS=()
+# program_on_1 COMMAND...: node 1 runs this program with $OPTIONS, and node 2 is a standby whose program only sleeps.
+program_on_1() {
+	rm -rf /run/raft
+	ip -n labbr link show br1 &>/dev/null || client_net_up
+	cluster g 3
+	until_true ctl 1 transfer g 1
+	hold 1 --stop 1s "${OPTIONS[@]}" -- "$@"
+	keeper_says 1 'the service runs'
+	hold 2 --stop 1s -- sleep 1d
+	keeper_says 2 'waits: node 1 leads'
+}
+
+# in_namespace SCRIPT: like program_on_1, for a script in a mount namespace of its own. Sets $program.
+# shellcheck disable=SC2034 # the cases read it
+in_namespace() {
+	mkdir -p /mnt/tdb
+	program_on_1 unshare --mount sh -ec "echo \$\$ >$TMP/program; $1"
+	sleep 2
+	program=$(<"$TMP/program")
+}
+
+# visit: a process enters the program's mount namespace, as a backup does. Sets $visitor.
+# shellcheck disable=SC2034
+visit() {
+	nsenter -m -t "$program" sleep 1d &
+	visitor=$!
+	until_true test "/proc/$visitor/ns/mnt" -ef "/proc/$program/ns/mnt"
+}
+
+# moves_at_once: after a transfer, node 1 releases its claim without waiting for anything.
+moves_at_once() {
+	ctl 1 transfer g 2
+	keeper_says 2 'the service starts'
+	keeper_says 1 'the service has stopped'
+	is "$(matching 'does not end|is still mounted|in flight' cat "$TMP/keeper.1")" "" "the waits of node 1"
+}

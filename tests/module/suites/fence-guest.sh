@@ -186,6 +186,25 @@ hang_on_disk() {
 story_rtnl_unkillable() { busy_driver hang_on_disk; touch "$LAB_OUT/doomed"; sleep 35; }
 story_rtnl_ungated() { busy_driver :; touch "$LAB_OUT/doomed"; sleep 35; }
 
+# The program mounts a disk in a namespace of its own.
+private_mount() {
+	truncate -s 8M $TMP/disk
+	mkfs.ext4 -q $TMP/disk
+	cluster g 3 "Keys=$TMP/key"
+	until_true ctl 1 transfer g 1 >/dev/null
+	# shellcheck disable=SC2016
+	ctl 1 lead g --stop 2s --fence -- unshare --mount sh -ec 'mount -m -o loop $0/disk /mnt/t; echo $$ >$0/program; exec "$@"' \
+		$TMP "$RAFT_TOOLS/module-ticker" "$TICKS" 1 &
+	starts
+	( service_at 2 --stop 2s ) &
+	sleep 2
+}
+visit() { nsenter -m -t "$(<$TMP/program)" sleep 1d & sleep 0.1; touch "$LAB_OUT/doomed"; }
+
+story_mounted() { private_mount; ctl 1 transfer g 2; moved; sleep 10; }
+story_visited() { private_mount; visit; ctl 1 transfer g 2; sleep 20; }
+story_visited_frozen() { private_mount; visit; pkill -STOP -f 'raftctl lead.*--fence' --oldest; sleep 20; }
+
 story_cut() { three; doom; link down; sleep 20; }
 
 story_paused() { three; doom; echo pause >"$(hooks 1)"; sleep 20; }

@@ -2,8 +2,8 @@
 /*
  * fence.c - --fence: the kernel restarts the machine if keeper and guard both fail.
  *
- * The fence is armed between the claim and the start.  It must never be disarmed before the last
- * process is gone, and each address is gone or behind the gate.
+ * The fence is armed between the claim and the start.  It must never be disarmed before the
+ * program is gone (remains.c), and each address is gone or behind the gate.
  */
 #include "keeper.h"
 

@@ -43,6 +43,7 @@ struct ctl_service {
 /* absence.c - the checks print their errors, and return an exit code. */
 int ctl_service_stuck_check(const char *name, uint32_t id);
 int ctl_service_exclude(const char *name, uint32_t id, int *lock);
+int ctl_service_end(int fd, int *request);
 void ctl_service_forget(const char *name, uint32_t id);
 
 /* address.c */

@@ -12,18 +12,13 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-static void node_file(const char *name, uint32_t id, const char *kind, char path[PATH_MAX])
-{
-	snprintf(path, PATH_MAX, LEAD_RUN_DIR "/%s.%u.%s", name, id, kind);
-}
-
 /* Returns false if no keeper has run for this node since the machine booted. */
 bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *record)
 {
 	char path[PATH_MAX];
 	FILE *f;
 
-	node_file(st->name, st->node_id, "service", path);
+	lead_node_file(st->name, st->node_id, "service", path);
 	f = fopen(path, "re");
 	if (!f)
 		return false;
@@ -40,7 +35,7 @@ void lead_record_write(const struct raft_ioc_status *st, const struct lead_recor
 	char path[PATH_MAX];
 	int fd;
 
-	node_file(st->name, st->node_id, "service", path);
+	lead_node_file(st->name, st->node_id, "service", path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 	if (fd < 0 || write(fd, record, sizeof(*record)) != sizeof(*record))
 		ctl_warn("%s: %s", path, strerror(errno));
@@ -63,7 +58,7 @@ void lead_record_delete(const char *name, uint32_t id)
 {
 	char path[PATH_MAX];
 
-	node_file(name, id, "service", path);
+	lead_node_file(name, id, "service", path);
 	unlink(path);
 }
 
@@ -73,7 +68,7 @@ static bool keeper_runs(const char *name, uint32_t id)
 	bool runs;
 	int fd;
 
-	node_file(name, id, "lead", path);
+	lead_node_file(name, id, "lead", path);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	runs = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB);
 	close(fd);

@@ -170,3 +170,23 @@ t_hooks_no_link() {
 	reports 1 running
 }
 t "after the loss of a link, --pre-down gets only the default time" t_hooks_no_link 4
+
+# On Linux 7.3, cgroup.events can still say "populated" when the last process has been reaped. That
+# moment is too short for a test, so the hook and the command cover the file until they have exited.
+t_leftovers_told() {
+	local cover
+	rm -rf /run/raft
+	cluster g 1
+	echo 'populated 1' >"$TMP/events"
+	cover="events=/sys/fs/cgroup\$(sed -n 's/^0:://p' /proc/self/cgroup)/cgroup.events
+		mount --bind $TMP/events \$events; echo \$events >>$TMP/covered"
+	ctl 1 lead g --post-up "$cover" -- sh -c "$cover" 2>"$TMP/keeper.1" &
+	keeper_says 1 'does not end'
+	xargs umount <"$TMP/covered"
+	wait $!
+	is "$(wc -l <"$TMP/covered")$(matching 'left' cat "$TMP/keeper.1")" 2 "the covers, and the reports without leftovers"
+	ctl 1 lead g --post-up 'sleep 1d &' -- sh -c 'sleep 1d &' 2>"$TMP/keeper.1"
+	keeper_says 1 'post-up left processes in the background'
+	keeper_says 1 'must stay in the foreground'
+}
+t "leftover processes of a hook or a command are reported only if there are any" t_leftovers_told 1

@@ -100,7 +100,7 @@ trouble_lead() {
 	unguarded) kill -STOP "$guard"; ip -n labbr link set "v$i" down ;;
 	killed) kill -KILL "${keeper[$i]}" ;;
 	paused) echo pause >"$(hooks "$i")" ;;
-	down) ctl "$i" down g --no-transfer ;;
+	down) ctl "$i" down g --no-transfer --force ;;
 	esac
 	starts
 	case $1 in

@@ -137,6 +137,37 @@ t_standby_program() {
 }
 t "a --standby that hangs is killed, and its node takes a program as the last resort" t_standby_program 4
 
+hung_children() { pgrep -cx dd; }
+
+t_standby_unkillable() {
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	two_keepers --hook-timeout 2s
+	dmsetup suspend --noflush --nolockfs db
+	in_standby 'dd if=/dev/mapper/db of=/dev/null count=1 bs=4k iflag=direct' 1
+	ctl 1 transfer g 2
+	keeper_says 1 'timed out'
+	sleep 40
+	is "$(hung_children)" 1 "the children of --standby after three retries"
+	keeper_says 1 'is not started: a process of its last run cannot be killed'
+	ran up2 "while the disk hangs"
+	dmsetup resume db
+	keeper_says 1 'not fit: --standby has failed'
+	until_true grep -q standby1 "$TMP/ran" || fail "--standby is not retried after the repair"
+}
+t "--standby is not started beside a child of its own that cannot be killed" t_standby_unkillable 4
+
+t_standby_beside_stuck_hook() {
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	two_keepers --hook-timeout 2s --pre-down 'dd if=/dev/mapper/db of=/dev/null count=1 bs=4k iflag=direct'
+	dmsetup suspend --noflush --nolockfs db
+	kill "${keeper[1]}"
+	wait "${keeper[1]}" || :
+	is "$(hung_children) $(grep -c standby1 "$TMP/ran")" "1 1" "the children of --pre-down, and the runs of --standby"
+}
+t "--standby still runs beside a --pre-down that cannot be killed" t_standby_beside_stuck_hook 4
+
 t_standby_options() {
 	rm -rf /run/raft
 	client_net_up

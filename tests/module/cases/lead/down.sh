@@ -1,0 +1,119 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2034 # holders.sh reads OPTIONS
+# down.sh - raftctl down and stop on the node that runs a program.
+# machine: um
+
+# shellcheck source=tests/module/holders.sh
+. "$TOP/tests/module/holders.sh"
+
+# This program takes a moment to stop, and then creates the file "clean".
+ORDERLY=(sh -c "trap 'sleep 0.2; touch $TMP/clean; exit' TERM; sleep 7d & wait")
+
+node_runs() { ctl "$1" status g >/dev/null 2>&1; }
+program_runs() { pgrep -xf 'sleep 7d' >/dev/null; }
+
+# stops OPTION...: raftctl down succeeds silently on node 1, and only after the program's end.
+stops() {
+	program_runs
+	ctl 1 down g "$@" 2>"$TMP/said"
+	! program_runs || fail "the program outlives raftctl down"
+	! node_runs 1 || fail "the node still runs"
+	is "$(<"$TMP/said")" "" "the messages"
+}
+
+hanging_write() {
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	mkfifo "$TMP/write"
+	program_on_1 sh -c "read _ <$TMP/write; exec dd if=/dev/zero of=/dev/mapper/db count=1 bs=4k oflag=direct"
+	dmsetup suspend --noflush --nolockfs db
+	echo >"$TMP/write"
+	sleep 1
+}
+
+t_down_hanging_write() {
+	hanging_write
+	refused 1 'have not ended.*keeps running.*--force' ctl 1 down g --no-transfer
+	is "$(raft_leader g 1 2 3)" 1 "the leader after --no-transfer"
+	refused 1 'have not ended' ctl 1 stop --all
+	still_awaited "after the refusals"
+	signal_both KILL 1
+	refused 1 'have not ended' ctl 1 down g
+	dmsetup resume db
+	ctl 1 down g
+	keeper_says 2 'the service starts'
+}
+t "down and stop refuse while the program hangs in a write, before and after its kill" t_down_hanging_write 4
+
+t_down_force() {
+	hanging_write
+	ctl 1 down g --force
+	! node_runs 1 || fail "the node still runs"
+	keeper_says 2 'the service starts'
+}
+t "down --force stops such a node, so that the service moves" t_down_force 4
+
+# down_releases OPTION...: the next node need not wait as after a crash.
+down_releases() {
+	local claim
+	# --standby delays the release, which must still commit.
+	OPTIONS=(--standby 'sleep 0.5')
+	program_on_1 "${ORDERLY[@]}"
+	claim=$(ctl 1 lead g --status)
+	stops "$@"
+	[ -e "$TMP/clean" ] || fail "the program was killed"
+	keeper_says 2 'the service starts'
+	is "$(raft_log g 2 | grep -c "^lead release line=${claim##* }$")" 1 "the releases"
+	is "$(n_starts)" 2 "the starts"
+}
+t_down_in_time() { down_releases; }
+t "down lets a program stop in order, and release its claim" t_down_in_time 4
+
+t_down_no_transfer() { down_releases --no-transfer; }
+t "so does down --no-transfer" t_down_no_transfer 4
+
+t_down_lone_node() {
+	keepers_up 1 --stop 1s --check true -- sh -c "trap '' TERM; exec sleep 7d"
+	reports 1 running
+	stops
+	keeper_says 1 'raftctl down was called'
+	is "$(n_starts)" 1 "the starts"
+}
+t "down on a lone node kills a program that ignores its signal, and does not let it restart" t_down_lone_node 4
+
+t_down_last_node() {
+	program_on_1 "${ORDERLY[@]}"
+	raft_down g 2 3
+	stops --no-transfer
+	[ -e "$TMP/clean" ] || fail "the program was killed"
+}
+t "down succeeds on the last node" t_down_last_node 4
+
+t_down_frozen() {
+	program_on_1 "${ORDERLY[@]}"
+	signal_both STOP 1
+	stops --no-transfer
+}
+t "down kills the program itself if keeper and guard are frozen" t_down_frozen 4
+
+t_down_interrupted() {
+	keepers_up 1 -- sh -c "trap '' TERM; exec sleep 7d"
+	reports 1 running
+	ns 1 timeout 1 "$RAFT_TOOLS/raftctl" down g && fail "down has not waited"
+	keeper_says 1 'did not exit in time'
+	reports 1 running
+	is "$(n_starts)" 2 "the starts"
+}
+t "after an interrupted down, the node runs the service again" t_down_interrupted 4
+
+t_down_without_program() {
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	dmsetup suspend --noflush --nolockfs db
+	keepers_up 1 --stop 1s --check 'dd if=/dev/mapper/db of=/dev/null count=1 bs=4k iflag=direct'
+	until_true has_address 1
+	pgrep -x dd
+	ctl 1 down g
+}
+t "down does not wait for the check of an address" t_down_without_program 4

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * discover.c - finds the disks that only the running program uses, and lists them (disks.c).
+ *
+ * The program has either mounted such a disk in a mount namespace of its own, or opened it for
+ * writing.  A new namespace starts with copies of the host's mounts, and may get later ones too.
+ * So a disk does not count once the host has been seen with it, even if the host unmounts it again.
+ */
+#include "node.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* A search reads about this many open files, which takes 10 ms.  The next one continues there. */
+#define FILES_PER_SEARCH	4096
+
+/**
+ * struct search - one pass over the program's processes
+ * @mounted: the disks in their namespaces
+ * @raw: the disks that they have open
+ * @own_namespace: the keeper's mount namespace
+ * @last_namespace: the one that was read last
+ * @processes: the processes seen so far
+ * @files: the open files read so far
+ * @resume: the number of processes whose files this search has read or skipped
+ */
+struct search {
+	struct lead_devices mounted;
+	struct lead_devices raw;
+	ino_t own_namespace;
+	ino_t last_namespace;
+	unsigned int processes;
+	unsigned int files;
+	unsigned int resume;
+};
+
+static struct lead_devices of_host;
+/* The number of processes whose files the next search skips. */
+static unsigned int resume;
+
+static void search_process(struct search *s, pid_t pid)
+{
+	ino_t namespace = lead_usage_namespace(pid);
+
+	if (namespace && namespace != s->own_namespace && namespace != s->last_namespace) {
+		s->last_namespace = namespace;
+		lead_usage_mounted(pid, &s->mounted);
+	}
+	if (s->processes++ < resume || s->files >= FILES_PER_SEARCH)
+		return;
+	s->files += lead_usage_raw(pid, &s->raw);
+	s->resume = s->processes;
+}
+
+/* Search the control group @path, and those below it. */
+static void search_cgroup(struct search *s, const char *path)
+{
+	const struct dirent *entry;
+	char below[PATH_MAX + NAME_MAX + 2];
+	FILE *pids;
+	pid_t pid;
+	DIR *dir;
+
+	snprintf(below, sizeof(below), "%s/cgroup.procs", path);
+	pids = fopen(below, "re");
+	if (!pids)
+		return;
+	while (fscanf(pids, "%d", &pid) == 1)
+		search_process(s, pid);
+	fclose(pids);
+	dir = opendir(path);
+	if (!dir)
+		return;
+	while ((entry = readdir(dir))) {
+		if (entry->d_type != DT_DIR || *entry->d_name == '.')
+			continue;
+		snprintf(below, sizeof(below), "%s/%s", path, entry->d_name);
+		search_cgroup(s, below);
+	}
+	closedir(dir);
+}
+
+static void list_own(const struct lead_node *node, const struct lead_devices *set, uint32_t flags)
+{
+	for (size_t i = 0; i < set->n; i++)
+		if (!lead_devices_have(&of_host, set->all[i]))
+			lead_disks_add(node, (struct raft_ioc_disk) { set->all[i], flags });
+}
+
+/* The program is about to start. */
+void lead_discover_begin(const struct lead_node *node)
+{
+	resume = 0;
+	of_host.n = 0;
+	lead_usage_of_host(&of_host);
+	lead_disks_create(node);
+}
+
+void lead_discover(const struct lead_node *node)
+{
+	struct search s = { .own_namespace = lead_usage_namespace(getpid()) };
+
+	/* /proc then shows another PID namespace, as lead_descendants_adopt() has said. */
+	if (!node->keeper)
+		return;
+	search_cgroup(&s, node->cgroup);
+	resume = s.resume < s.processes ? s.resume : 0;
+	if (s.mounted.n || s.raw.n)
+		lead_usage_of_host(&of_host);
+	list_own(node, &s.mounted, 0);
+	list_own(node, &s.raw, RAFT_DISK_RAW);
+	free(s.mounted.all);
+	free(s.raw.all);
+}
