@@ -136,6 +136,22 @@ t_podman() {
 	! pgrep -x total || fail "the container has outlived its unit"
 }
 
+# The container has a volume on a disk of the host, and a visitor.
+t_podman_lead() {
+	host_machine
+	podman_image
+	part volume 0 8
+	mkfs.ext4 -q /dev/mapper/volume
+	at 1 'mount -m /dev/mapper/volume /mnt/volume; mkfifo /mnt/volume/never; raftctl up demo
+		raftctl lead demo --enable --stop 20s -- /usr/bin/podman run --rm --network none -v /mnt/volume:/data localhost/total \
+			/bin/sh -c "trap exit TERM; : >/data/runs; read _ </data/never"'
+	until_true systemd_on 1 'test -e /mnt/volume/runs'
+	systemd_on 1 'exec nsenter -m -t "$(pgrep -f "^/bin/sh -c trap")" /bin/sh -c ": >/data/visited; read _ </data/never"' &
+	until_true systemd_on 1 'test -e /mnt/volume/visited'
+	at 1 'raftctl down demo; pgrep -f "^/bin/sh -c : >/data/visited"; ! pgrep -f "^/bin/sh -c trap"'
+}
+
 t "the hardened unit survives a late group, snapshots, a new device number and a boot" t_service 1
 t "so does the unit that runs a container" t_podman 1
+t "a container's mounts do not keep raftctl lead from ending it" t_podman_lead 1
 tests_done
