@@ -19,7 +19,7 @@ stops() {
 	ctl 1 down g "$@" 2>"$TMP/said"
 	! program_runs || fail "the program outlives raftctl down"
 	! node_runs 1 || fail "the node still runs"
-	is "$(<"$TMP/said")" "" "the messages"
+	is "$(output cat "$TMP/said")" "" "the messages"
 }
 
 hanging_write() {
