@@ -75,7 +75,7 @@ t "so does down --no-transfer" t_down_no_transfer 4
 
 t_down_lone_node() {
 	keepers_up 1 --stop 1s --check true -- sh -c "trap '' TERM; exec sleep 7d"
-	reports 1 running
+	until_true program_runs
 	stops
 	keeper_says 1 'raftctl down was called'
 	is "$(n_starts)" 1 "the starts"
@@ -99,7 +99,7 @@ t "down kills the program itself if keeper and guard are frozen" t_down_frozen 4
 
 t_down_interrupted() {
 	keepers_up 1 -- sh -c "trap '' TERM; exec sleep 7d"
-	reports 1 running
+	until_true program_runs
 	ns 1 timeout 1 "$RAFT_TOOLS/raftctl" down g && fail "down has not waited"
 	keeper_says 1 'did not exit in time'
 	reports 1 running
