@@ -78,7 +78,10 @@ t_down_lone_node() {
 	until_true program_runs
 	stops
 	keeper_says 1 'raftctl down was called'
-	is "$(n_starts)" 1 "the starts"
+	wait "${keeper[1]}" || :
+	raft_up g 1
+	ctl 1 read g
+	is "$(raft_log g 1 | grep -c '^lead claim')" 1 "the claims"
 }
 t "down on a lone node kills a program that ignores its signal, and does not let it restart" t_down_lone_node 4
 
