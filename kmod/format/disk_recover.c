@@ -301,6 +301,24 @@ static int pass_records(struct raft_disk_scan *s, struct raft_disk_record *rec)
 	}
 }
 
+/*
+ * Return the offset of the first possible record in the @len bytes at @p, or else of the last place
+ * where a header fits.  Free space has no records, and decoding all of it would double a start's
+ * instructions.
+ */
+static u32 skip_to_magic(const u8 *p, u32 len)
+{
+	u32 at, last = len - sizeof(struct raft_disk_record_le);
+	__le32 magic;
+
+	for (at = 0; at + RAFT_DISK_ALIGN <= last; at += RAFT_DISK_ALIGN) {
+		memcpy(&magic, p + at, sizeof(magic));
+		if (le32_to_cpu(magic) == RAFT_DISK_RECORD_MAGIC)
+			break;
+	}
+	return at;
+}
+
 /* Look for records after the tail, from @pos to the limit of @lap. */
 static int look_behind(struct raft_disk_scan *s, u64 lap, u64 pos)
 {
@@ -308,6 +326,7 @@ static int look_behind(struct raft_disk_scan *s, u64 lap, u64 pos)
 	enum raft_disk_reason reason;
 	struct raft_disk_record rec;
 	const u8 *p;
+	u32 skipped;
 	int err;
 
 	for (; pos + sizeof(struct raft_disk_record_le) <= end;
@@ -315,7 +334,9 @@ static int look_behind(struct raft_disk_scan *s, u64 lap, u64 pos)
 		err = raft_disk_window(s, pos, sizeof(struct raft_disk_record_le), &p);
 		if (err)
 			return err;
-		if (!raft_disk_record_decode(&s->super, p, &rec, &reason) ||
+		skipped = skip_to_magic(p, (u32)(min(end, s->win_pos + s->win_len) - pos));
+		pos += skipped;
+		if (!raft_disk_record_decode(&s->super, p + skipped, &rec, &reason) ||
 		    reason != RAFT_DISK_OK || rec.pos != pos)
 			continue;
 		if (rec.epoch > s->state.epoch || rec.lap > lap)
