@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 sys.dont_write_bytecode = True
-from latency_draw import (CLUSTERS, ROLES, draw_cluster, draw_load, log_uniform,  # noqa: E402
-                          name_of, write_cluster)
+from latency_draw import (CLUSTERS, NARROW_CLUSTERS, ROLES, draw_cluster, draw_load,  # noqa: E402
+                          draw_narrow, log_uniform, name_of, write_cluster)
 from rst import table  # noqa: E402
 
 MODULES = ("released", "today")
@@ -68,9 +68,12 @@ def draw_pausers(r: random.Random) -> str:
             f"-{longest}-{log_uniform(r, 16, 4096)}")
 
 
-def draw(r: random.Random) -> Cluster:
-    settings = draw_cluster(r)._asdict() | {"write_times": draw_write_times(r)}
+def draw(r: random.Random, n: int) -> Cluster:
+    cluster, loads = draw_narrow(r, n) if n >= CLUSTERS else (draw_cluster(r), [])
+    settings = cluster._asdict() | {"write_times": draw_write_times(r)}
     del settings["durable"]
+    if loads:
+        return Cluster(settings, [name_of(load) for load in loads])
     kinds = [r.choice(["one", "closed"]), "random", r.choice(["large", "burst"])]
     return Cluster(settings, [*(name_of(draw_load(r, kind)) for kind in kinds),
                               *(draw_pausers(r) for _ in range(3))])
@@ -78,7 +81,7 @@ def draw(r: random.Random) -> Cluster:
 
 def plan(seed: int, names: list[str], directory: Path) -> None:
     r = random.Random(seed)
-    clusters = {str(n): draw(r) for n in range(CLUSTERS)} | FIXED_CLUSTERS
+    clusters = {str(n): draw(r, n) for n in range(CLUSTERS + NARROW_CLUSTERS)} | FIXED_CLUSTERS
     if unknown := set(names) - clusters.keys():
         sys.exit(f"latency.sh: no cluster is called {min(unknown)}; try {', '.join(clusters)}")
     for name, (settings, loads) in clusters.items():

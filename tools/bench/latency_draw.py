@@ -3,6 +3,7 @@
 """Draws clusters and loads that nobody has tuned for, and compares us with limits and peers."""
 
 import argparse
+import itertools
 import json
 import math
 import random
@@ -20,6 +21,12 @@ from rst import table  # noqa: E402
 
 RECORD = Path(__file__).resolve().parents[2] / "Documentation/performance/draw.json"
 CLUSTERS = 10
+# These follow the others, and have a narrow link: the followers' ports, or the leader's uplink.
+NARROW_CLUSTERS = 4
+PORTS = ["200mbit", "500mbit", "1gbit"]
+# The small writer's commands per second, and the large writer's period.  The period is no multiple
+# of the heartbeat interval.
+BESIDE_RATE, BESIDE_PERIOD_MS = 200, 190
 # Round trips from the leader to a near and to a far follower, in microseconds.
 ZONES = [(200, 200), (500, 500), (1000, 1000), (300, 1000), (300, 2000), (1000, 2000),
          (3000, 3000), (10000, 25000)]
@@ -73,10 +80,26 @@ def draw_load(r: random.Random, kind: str) -> Load:
     return Load(r.choice(ROLES), pattern, n, size // 8 * 8, period_ms)
 
 
+def draw_beside(r: random.Random) -> Load:
+    small_node, large_node = r.sample(range(3), 2)
+    return Load("two", "beside", BESIDE_RATE, log_uniform(r, 100, 1000), BESIDE_PERIOD_MS,
+                small_node, log_uniform(r, 128 << 10, 1000 << 10), large_node)
+
+
+def draw_narrow(r: random.Random, n: int) -> tuple[Cluster, list[Load]]:
+    """No load here can saturate a port."""
+    cluster = draw_cluster(r)
+    cluster = (cluster._replace(link="1gbit") if n % 2 else
+               cluster._replace(link="10gbit", port=r.choice(PORTS)))
+    return cluster, [draw_load(r, r.choice(["large", "large", "burst"])),
+                     draw_beside(r), draw_beside(r)]
+
+
 def name_of(load: Load) -> str:
     """The name has the parameters: see drawn() in latency_uneven.sh."""
     period = f"-{load.period_ms}" if load.period_ms else ""
-    return f"{load.role}-{load.pattern}{period}-{load.n}-{load.size}"
+    beside = f"-{load.small_node}-{load.large_size}-{load.large_node}" if load.large_size else ""
+    return f"{load.role}-{load.pattern}{period}-{load.n}-{load.size}{beside}"
 
 
 def draw(seed: int) -> Iterator[tuple[str, Cluster, list[Load]]]:
@@ -84,22 +107,39 @@ def draw(seed: int) -> Iterator[tuple[str, Cluster, list[Load]]]:
     for n in range(CLUSTERS):
         cluster = draw_cluster(r)
         yield f"draw-{seed}-{n}", cluster, [draw_load(r, kind) for kind in r.sample(KINDS, 3)]
+    for n in range(CLUSTERS, CLUSTERS + NARROW_CLUSTERS):
+        yield f"draw-{seed}-{n}", *draw_narrow(r, n)
+
+
+def is_narrow(name: str) -> bool:
+    """Is the row `name` from one of the narrow clusters?"""
+    return int(name.split()[0].rpartition("-")[2]) >= CLUSTERS
+
+
+def parts(rows: Rows) -> Iterator[tuple[str, Rows]]:
+    """The narrow clusters are summed up apart.  Each part comes with a suffix for its titles."""
+    for narrow, suffix in (False, ""), (True, ", narrow"):
+        if part := {name: row for name, row in rows.items() if is_narrow(name) == narrow}:
+            yield suffix, part
 
 
 def plan(seed: int, numbers: list[str], peers: bool, directory: Path) -> None:
-    if unknown := set(numbers) - set(map(str, range(CLUSTERS))):
-        sys.exit(f"latency.sh: no cluster is called {min(unknown)}; try 0 to {CLUSTERS - 1}")
+    count = CLUSTERS + NARROW_CLUSTERS
+    if unknown := set(numbers) - set(map(str, range(count))):
+        sys.exit(f"latency.sh: no cluster is called {min(unknown)}; try 0 to {count - 1}")
     for n, (network, cluster, drawn) in enumerate(draw(seed)):
         if numbers and str(n) not in numbers:
             continue
         write_cluster(directory, network, cluster._asdict())
         loads = [f"drawn-{name_of(load)}" for load in drawn]
         # This load has no model, so only a peer can judge it.
-        mix = ["drawn-all-kubernetes"] * (peers and n % 5 == 0)
+        mix = ["drawn-all-kubernetes"] * (peers and n < CLUSTERS and n % 5 == 0)
         print(network, "ko", *loads)
         print(network, "api", *loads, *mix)
         if peers:
-            print(network, "libraft", *loads, *(f"zeroed-{load}" for load in loads))
+            # libraft serves clients only on its leader.
+            local = [load for load in loads if "-beside-" not in load]
+            print(network, "libraft", *local, *(f"zeroed-{load}" for load in local))
             print(network, "etcd", *loads, *mix)
 
 
@@ -119,7 +159,7 @@ def read_run(directory: Path) -> Rows:
 
 
 def add_limits(seed: int, rows: Rows) -> None:
-    """raft.ko's clients always run on the leader."""
+    """raft.ko's clients run on the leader, unless the load names their nodes."""
     for network, cluster, loads in draw(seed):
         for load in loads:
             if row := rows.get(f"{network} {name_of(load)}"):
@@ -137,9 +177,9 @@ def over_limits(rows: Rows, system: str) -> dict[str, list[float]]:
 
 def limits_summary(rows: Rows) -> str:
     lines = []
-    for system in PEER_OF:
-        ideal, floor = zip(*over_limits(rows, system).values())
-        lines.append([SYSTEMS[system], f"{statistics.geometric_mean(ideal):.2f}",
+    for (suffix, part), system in itertools.product(parts(rows), PEER_OF):
+        ideal, floor = zip(*over_limits(part, system).values())
+        lines.append([SYSTEMS[system] + suffix, f"{statistics.geometric_mean(ideal):.2f}",
                       f"{max(ideal):.2f}", f"{statistics.geometric_mean(floor):.2f}"])
     return table(["System", "Over the ideal", "Worst load", "Over the floor"], lines)
 
@@ -152,10 +192,10 @@ def score(ratios: list[float]) -> list[str]:
 
 def peers_summary(rows: Rows) -> str:
     lines = []
-    for title, (ours, peer) in PAIRS.items():
-        mean, p99 = ([row[ours][i] / row[peer][i] for row in rows.values() if ours in row]
+    for (suffix, part), (title, (ours, peer)) in itertools.product(parts(rows), PAIRS.items()):
+        mean, p99 = ([row[ours][i] / row[peer][i] for row in part.values() if peer in row]
                      for i in (0, 1))
-        lines.append([title, *score(mean), *score(p99)])
+        lines.append([title + suffix, *score(mean), *score(p99)])
     return table(["Pair", "Mean: won/tied/lost", "Ratio", "p99: won/tied/lost", "Ratio"], lines)
 
 

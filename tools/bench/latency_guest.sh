@@ -28,7 +28,7 @@ REALTIME_IO=/sys/module/raft/parameters/realtime_io
 MODEL=/sys/module/model/parameters
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
-nodes=3 far_trip='' jitter=0 sigma=0 sector=512 seed=1
+nodes=3 far_trip='' port='' jitter=0 sigma=0 sector=512 seed=1
 # shellcheck disable=SC1090
 case $network in
 draw-* | compare-*) . "$LAB_OUT/$network.sh" ;;

@@ -14,6 +14,7 @@ import itertools
 import math
 import random
 import statistics
+from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -23,7 +24,7 @@ from typing import NamedTuple
 THINK_US = (20, 200)
 BURST_SPREAD_US = 200
 # The links.  With segmentation offload, netem delays a whole buffer as one packet.
-BYTES_PER_US = {"1gbit": 125, "10gbit": 1250}
+BYTES_PER_US = {"200mbit": 25, "500mbit": 62.5, "1gbit": 125, "10gbit": 1250}
 WIRE_OVERHEAD = 1.05
 MESSAGE_HEADER = 100
 PACKET = 64000
@@ -52,6 +53,11 @@ class Cluster(NamedTuple):
     fua: int
     sector: int
     seed: int
+    port: str = ""
+
+    def bandwidth(self, node: int) -> float:
+        """A follower's port, if it has one, limits both directions.  Node 0 leads."""
+        return BYTES_PER_US[self.port if node and self.port else self.link]
 
     def delays(self) -> list[float]:
         """The delay of each node's uplink: the leader's, then the followers', nearest first."""
@@ -68,20 +74,26 @@ class Cluster(NamedTuple):
 
 
 class Load(NamedTuple):
-    """`pattern` is thinkers, poisson or bursts.  `n` counts clients, or arrivals per second."""
+    """`pattern` is thinkers, poisson, bursts or beside.  `n` counts clients, or arrivals a second.
+
+    With beside, the arrivals are on `small_node`, and `large_node` proposes `large_size` bytes in
+    each period.  Node 0 leads, node 1 is a near follower, and node 2 a far one."""
 
     role: str
     pattern: str
     n: int
     size: int
     period_ms: int = 0
+    small_node: int = 0
+    large_size: int = 0
+    large_node: int = 0
 
 
-def floor(cluster: Cluster, load: Load, remote: bool) -> float:
-    """With `remote`, the clients are on the nearest follower."""
+def floor(cluster: Cluster, load: Load, origin: int) -> float:
+    """The clients are on the node `origin`, which indexes Cluster.delays()."""
     r = random.Random(1)
-    bandwidth = BYTES_PER_US[cluster.link] / WIRE_OVERHEAD
-    out, *back = cluster.delays()
+    uplink, port = (cluster.bandwidth(node) / WIRE_OVERHEAD for node in (0, 1))
+    out, *back = delays = cluster.delays()
     needed = cluster.nodes // 2
 
     def sample() -> float:
@@ -92,20 +104,20 @@ def floor(cluster: Cluster, load: Load, remote: bool) -> float:
             return max(load.size / rate, position * load.size / rate - head_start)
 
         def stored(copies: int) -> float:
-            queued = max(passage(bandwidth / copies) if copies else 0,
+            queued = max(passage(min(uplink / copies, port)) if copies else 0,
                          passage(cluster.mb_per_s) - BUCKET_US, 0)
             return queued + sum(cluster.request_time(r) for _ in range(2 - cluster.fua))
 
         acks = [stored(copies) + cluster.jittered(out, r) + cluster.jittered(delay, r)
                 for copies, delay in enumerate(back, 1)]
-        relay = cluster.jittered(out, r) + cluster.jittered(out, r) if remote else 0
-        return sorted([stored(int(remote)), *acks])[needed] + relay
+        relay = cluster.jittered(delays[origin], r) + cluster.jittered(out, r) if origin else 0
+        return sorted([stored(min(origin, 1)), *acks])[needed] + relay
 
     mean = statistics.fmean(sample() for _ in range(2 * SAMPLES))
     if load.pattern != "thinkers":
         return mean
     # By Little's law, the narrowest link or disk also bounds the latency of a closed loop.
-    cycle = load.n * load.size / min(bandwidth / needed, cluster.mb_per_s)
+    cycle = load.n * load.size / min(uplink / needed, port, cluster.mb_per_s)
     return max(mean, cycle - statistics.fmean(THINK_US))
 
 
@@ -200,14 +212,20 @@ class Packet(NamedTuple):
     is_last: bool
 
 
-class Simulation:
-    """A position in the log is a byte offset.  Node 0 leads, and node 1 has the remote clients."""
+def packets_of(start: int, end: int) -> list[Packet]:
+    return [Packet(min(PACKET, end - at), min(at + PACKET, end), at + PACKET >= end)
+            for at in range(start, end, PACKET)]
 
-    def __init__(self, cluster: Cluster, load: Load, remote: bool, policy: Policy) -> None:
-        self.cluster, self.load, self.remote, self.policy = cluster, load, remote, policy
+
+class Simulation:
+    """A position in the log is a byte offset.  Node 0 leads, and `origin` has the clients."""
+
+    def __init__(self, cluster: Cluster, load: Load, origin: int, policy: Policy) -> None:
+        self.cluster, self.load, self.origin, self.policy = cluster, load, origin, policy
         self.clock = Clock()
         self.delays = cluster.delays()
         self.link_free_at = [0.0] * cluster.nodes
+        self.port_free_at = [0.0] * cluster.nodes
         self.match = [0] * cluster.nodes
         self.disks = [Disk(self.clock, cluster, policy.depth, partial(self.stored, node))
                       for node in range(cluster.nodes)]
@@ -215,13 +233,19 @@ class Simulation:
         self.waiting: list[tuple[int, float]] = []
         self.latencies: list[float] = []
 
-    def send(self, sender: int, size: int, on_arrival: Callable[[], None]) -> None:
+    def wire_time(self, node: int, size: int) -> float:
+        return (size * WIRE_OVERHEAD + MESSAGE_HEADER) / self.cluster.bandwidth(node)
+
+    def send(self, sender: int, receiver: int, size: int, on_arrival: Callable[[], None]) -> None:
         """As with netem, packets keep their order."""
         clock = self.clock
         due = clock.now + self.cluster.jittered(self.delays[sender], clock.random)
-        wire = (size * WIRE_OVERHEAD + MESSAGE_HEADER) / BYTES_PER_US[self.cluster.link]
-        self.link_free_at[sender] = max(due, self.link_free_at[sender]) + wire
-        clock.at(self.link_free_at[sender], on_arrival)
+        due = max(due, self.link_free_at[sender]) + self.wire_time(sender, size)
+        self.link_free_at[sender] = due
+        if receiver and self.cluster.port:
+            due = max(due, self.port_free_at[receiver]) + self.wire_time(receiver, size)
+            self.port_free_at[receiver] = due
+        clock.at(due, on_arrival)
 
     def propose(self) -> None:
         if self.proposed == self.released:
@@ -230,15 +254,14 @@ class Simulation:
         self.waiting.append((self.proposed, self.clock.now))
 
     def release(self) -> None:
-        end = self.proposed
-        batch = [Packet(min(PACKET, end - at), min(at + PACKET, end), at + PACKET >= end)
-                 for at in range(self.released, end, PACKET)]
-        self.released = end
-        if not self.remote:
+        batch = packets_of(self.released, self.proposed)
+        self.released = self.proposed
+        if not self.origin:
             self.append(batch, batch)
             return
         for packet in batch:
-            self.send(1, packet.size, partial(self.append, [packet], batch * packet.is_last))
+            self.send(self.origin, 0, packet.size,
+                      partial(self.append, [packet], batch * packet.is_last))
 
     def append(self, packets: list[Packet], postponed: list[Packet]) -> None:
         """The quorum gets `packets`.  Followers that wait for it get `postponed`."""
@@ -251,7 +274,7 @@ class Simulation:
 
     def replicate(self, followers: range, packets: list[Packet]) -> None:
         for packet, node in itertools.product(packets, followers):
-            self.send(0, packet.size, partial(self.receive, node, packet))
+            self.send(0, node, packet.size, partial(self.receive, node, packet))
 
     def receive(self, node: int, packet: Packet) -> None:
         if packet.is_last or not self.policy.whole:
@@ -259,7 +282,7 @@ class Simulation:
 
     def stored(self, node: int, end: int) -> None:
         if node:
-            self.send(node, 0, partial(self.acknowledged, node, end))
+            self.send(node, 0, 0, partial(self.acknowledged, node, end))
         else:
             self.acknowledged(node, end)
 
@@ -269,8 +292,8 @@ class Simulation:
         if not self.waiting or commit <= self.commit or commit < self.waiting[0][0]:
             return
         self.commit = commit
-        if self.remote:
-            self.send(0, 0, partial(self.answer, commit))
+        if self.origin:
+            self.send(0, self.origin, 0, partial(self.answer, commit))
         else:
             self.answer(commit)
 
@@ -299,6 +322,73 @@ class Simulation:
         return statistics.fmean(self.latencies)
 
 
+class Bystander(Simulation):
+    """Times small commands beside the large ones of another node.
+
+    A command enters the log once the leader has all of it.  The small writer's node answers only
+    when it has all earlier commands.  The uplink takes one packet at a time, so a small command for
+    one follower can pass a large one for another.  Followers early in `order` are served first."""
+
+    def __init__(self, cluster: Cluster, load: Load, order: tuple[int, ...]) -> None:
+        super().__init__(cluster, load, index_of(cluster, load.small_node),
+                         Policy(0, QUEUE_DEPTH, False, None))
+        self.unsent = {node: deque[Packet]() for node in order}
+        self.is_sending = False
+        self.announced = 0
+
+    def submit(self, origin: int, size: int) -> None:
+        enter = partial(self.enter, origin, size, self.clock.now)
+        if not origin:
+            enter()
+            return
+        for packet in packets_of(0, size):
+            self.send(origin, 0, packet.size, enter if packet.is_last else lambda: None)
+
+    def enter(self, origin: int, size: int, began: float) -> None:
+        packets = packets_of(self.proposed, self.proposed + size)
+        self.proposed += size
+        if origin == self.origin:
+            self.waiting.append((self.proposed, began))
+        self.receive(0, packets[-1])
+        for unsent in self.unsent.values():
+            unsent += packets
+        if not self.is_sending:
+            self.send_next()
+
+    def send_next(self) -> None:
+        node = next((node for node, unsent in self.unsent.items() if unsent), 0)
+        self.is_sending = bool(node)
+        if node:
+            packet = self.unsent[node].popleft()
+            self.replicate(range(node, node + 1), [packet])
+            self.clock.at(self.clock.now + self.wire_time(0, packet.size), self.send_next)
+
+    def receive(self, node: int, packet: Packet) -> None:
+        super().receive(node, packet)
+        self.answer(self.announced)
+
+    def answer(self, commit: int) -> None:
+        self.announced = commit
+        super().answer(min(commit, self.disks[self.origin].received))
+
+    def mean(self) -> float:
+        load, time = self.load, 0.0
+        for _ in range(2 * SAMPLES):
+            time += self.clock.random.expovariate(load.n / 1e6)
+            self.clock.at(time, partial(self.submit, self.origin, load.size))
+        large = partial(self.submit, index_of(self.cluster, load.large_node), load.large_size)
+        for start in range(0, int(time), 1000 * load.period_ms):
+            self.clock.at(start, large)
+        while len(self.latencies) < 2 * SAMPLES:
+            self.clock.step()
+        return statistics.fmean(self.latencies)
+
+
+def index_of(cluster: Cluster, node: int) -> int:
+    """Converts a node of a Load to an index of Cluster.delays(), which has the far nodes last."""
+    return node if node < 2 else cluster.nodes - 1
+
+
 def policies(load: Load, remote: bool, lowest: float) -> list[Policy]:
     """Only those that can make a difference to this load."""
     is_burst, is_alone = load.pattern == "bursts", load.n == 1
@@ -315,8 +405,16 @@ def policies(load: Load, remote: bool, lowest: float) -> list[Policy]:
 
 
 def limits(cluster: Cluster, load: Load, remote: bool) -> tuple[float, float]:
-    """The ideal and the floor."""
-    lowest = floor(cluster, load, remote)
-    best = min(Simulation(cluster, load, remote, policy).mean()
-               for policy in policies(load, remote, lowest))
-    return max(best, lowest), lowest
+    """The ideal and the floor.  With `remote`, the clients are on the nearest follower, unless the
+    load names their nodes."""
+    leaders: list[Simulation]
+    if load.pattern == "beside":
+        origin, nearest = index_of(cluster, load.small_node), range(1, cluster.nodes)
+        lowest = floor(cluster, load, origin)
+        orders = {tuple(nearest), tuple(sorted(nearest, key=lambda node: node != origin))}
+        leaders = [Bystander(cluster, load, order) for order in orders]
+    else:
+        lowest = floor(cluster, load, int(remote))
+        leaders = [Simulation(cluster, load, int(remote), policy)
+                   for policy in policies(load, remote, lowest)]
+    return max(min(leader.mean() for leader in leaders), lowest), lowest

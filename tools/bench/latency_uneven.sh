@@ -8,14 +8,18 @@
 ROW_COMMANDS=12800 ROW_BYTES=$((24 << 20))
 
 # Gives every second follower the round trip $far_trip. $jitter is the standard deviation of a
-# packet's delay, in percent. Packets stay in order, because the link has a rate.
+# packet's delay, in percent. Packets stay in order, because the link has a rate. $port, if set, is
+# the rate of each follower's link, in both directions.
 uneven_links() {
-	local i delay spread=()
+	local i delay rate spread=()
 	for i in "${NODES[@]}"; do
 		delay=$((round_trip / 2))
 		((i == leader || (i + nodes - leader) % nodes % 2)) || delay=$((${far_trip:-$round_trip} - delay))
 		[ "$jitter" = 0 ] || spread=("$((delay * jitter / 100))us" distribution normal)
-		uplink "$i" $delay "${spread[@]}" || return
+		rate=${port:-$link}
+		((i != leader)) || rate=$link
+		uplink "$i" $delay "${spread[@]}" rate "$rate" || return
+		[ "$rate" = "$link" ] || tc -n labbr qdisc replace dev "v$i" root netem limit 100000 rate "$rate" || return
 	done
 }
 
@@ -46,6 +50,16 @@ bursts() {
 	"${load[@]}" -n $(($2 * 3)) >/dev/null || return
 	each=$(for ((i = 1; i <= bursts; i++)); do "${load[@]}" -n "$2" --seed $i || exit; done) || return
 	echo "{\"parts\":[${each//$'\n'/,}]}"
+}
+
+# beside PERIOD_MS RATE SIZE NODE LARGE_SIZE LARGE_NODE [OPTION]: reports random arrivals on one node,
+# while another proposes a large command in each period. The nodes count from the leader, which is 0.
+beside() {
+	local large result warm_up=3 small_node=$(((leader + $4 - 1) % nodes + 1)) large_node=$(((leader + $6 - 1) % nodes + 1))
+	client_on $large_node propose --burst "$1ms" -s "$5" -g large -n $((warm_up + samples * 1200 / $2 / $1 + 1)) >/dev/null &
+	large=$!
+	sleep "$((warm_up * $1))e-3"
+	result=$(client=$small_node poisson "$2" "$3" "${@:7}") && wait $large && echo "$result"
 }
 
 # Each node has a client like an API server. The report merges their results.
