@@ -5,6 +5,7 @@
 bench_src = $(addprefix tools/bench/,$1 hist.c options.c pace.c report.c) $(IOC_SRC)
 $(call program,raft-bench,plain,$(call bench_src,raft-bench.c modes.c reader.c),-pthread -lm)
 $(call program,bench-pipeline,plain,$(call bench_src,pipeline.c) $(RAFTKO_DEVICE_SRC),-pthread -luring -lm)
+$(call program,bench-span,plain,$(call bench_src,span.c),-lm)
 $(call program,bench-libraft,plain,$(call bench_src,libraft_node.c),-lraft -luv -lm)
 $(call program,bench-etcd,plain,$(call bench_src,etcd_client.c etcd_calls.c grpc.c),-lnghttp2 -lm)
 $(call program,bench-snapshot,plain,tools/bench/snapshot.c $(IOC_SRC) $(RAFTKO_DEVICE_SRC),-pthread)

@@ -1,20 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# count.sh - `make count`: counts the instructions for a commit in QEMU, and fails if a batch
-# needs more than the record allows. Documentation/performance.rst has the method.
+# count.sh - `make count`: counts the instructions for a commit in QEMU, and fails if a guarded
+# load needs more than it may. Documentation/performance.rst has the method.
 #
 #   count.sh [PART...]             prints the tables
 #   count.sh --record [PART...]    also updates the record, and its tables in performance.rst
 #   count.sh --profile [PART...]   also prints the instructions by function (make profile)
 #   count.sh --tap                 runs the part "guard", and prints TAP
 #
-#   guard     batches and single commands, with and without a key
+#   guard     batches and single commands, with and without a key; 1 MiB and a start, without one
 #   module    the guard, io_uring, libraftko, other sizes, and no segmentation offload
+#   python    libraftko's Python package
 #   libraft   libraft with and without WireGuard, and raft.ko on disks, read on every node
 #   eight     eight blocking writers: in memory, and on disks beside libraft
 #   etcd      raft-etcd and etcd, with and without encryption between the members
 #
-# The default is the last four, which take about seven minutes. KO=FILE counts another module.
+# The default is all but the guard, and takes about twelve minutes. KO=FILE counts another module.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
@@ -24,23 +25,24 @@ cd "$LAB/../.."
 # shellcheck source=tools/bench/etcd.sh
 . tools/bench/etcd.sh
 record=Documentation/performance/count.json out=build/count
-mode='' packages=(build vm) programs=(build/{raftctl,raft-bench}) vm=(-m 512)
+mode='' packages=(build vm) programs=(build/{raftctl,raft-bench,bench-span}) vm=(-m 768)
 
 case ${1:-} in
 --tap) mode=$1; set -- guard ;;
 --record | --profile) mode=$1; shift ;;
 esac
-[ $# != 0 ] || set -- module libraft eight etcd
+[ $# != 0 ] || set -- module python libraft eight etcd
 for part; do
 	case $part in
 	guard) ;;
 	module) programs+=(build/bench-pipeline) vm=(-m 1536) ;;
+	python) programs+=(build/libraftko.so.0) ;;
 	libraft | eight)
 		[[ ${programs[*]} == *libraft* ]] || programs+=(build/{bench-libraft,bench-realtime.so})
 		packages+=(bench) vm=(-m 1536)
 		;;
 	etcd) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
-	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|libraft|eight|etcd]..." ;;
+	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|python|libraft|eight|etcd]..." ;;
 	esac
 done
 if [ "$mode" = --profile ]; then

@@ -15,6 +15,7 @@ RAFT_TOOLS=/run/count RAFT_KO=none KO_LOG=16M KO_RETAIN=8192
 # The clock jumps while the guest waits for the host, so copy all programs in before the load.
 mkdir -p $RAFT_TOOLS /run/memory/{1,2,3}
 cp /usr/bin/chrt "$LAB_OUT"/* $RAFT_TOOLS
+top=$PWD
 cd $RAFT_TOOLS
 BENCH_ETCD=$RAFT_TOOLS module=today threads=()
 
@@ -23,6 +24,10 @@ client() { ns "$leader" ./chrt --idle 0 "./$1" "${@:2}" -g g --json; }
 propose() { client raft-bench propose "$@"; }
 # On one CPU, a queue forms only if the module's threads cannot preempt the clients.
 propose_deep() { ns "$leader" ./chrt --fifo 99 ./raft-bench propose -t 1024 -b 64 "$@" -g g --json; }
+# span COUNT SHELL_COMMAND: what happens between the command's first two lines.
+span() { ns "$leader" ./bench-span span "$2" -n "$1" --json "${@:3}"; }
+# The count is for one second. Half a minute includes the work that comes only every few seconds.
+idle() { span 30 'echo; sleep 30; echo' "$@"; }
 
 # Sets $threads to the leader's owner thread and log thread. Nodes start in the order of their ids.
 watch_leader() { threads=("$(pgrep '^raft/' | sed -n "${leader}p")" "$(pgrep '^raft_wal/' | sed -n "${leader}p")"); }
@@ -99,12 +104,32 @@ ko_loads() {
 	readers_wait
 }
 
+# large_loads ''|', key': starts a group with logs of the default size.
+large_loads() {
+	KO_LOG=64M group_up /run/memory 100 1000 ${1:+"Keys=$PWD/key"}
+	watch_leader
+	SIZE=1M measure warm-up propose -n 8
+	SIZE=1M measure "large$1" propose -n 16
+}
+
+# start_load ''|', key': restarts the only node of a group, whose log has the default size.
+start_load() {
+	local NODES=(1)
+	KO_LOG=64M group_up /run/memory 100 1000 ${1:+"Keys=$PWD/key"}
+	ko_down
+	measure "start$1" span 1 "echo; ./raftctl up $RAFT_DIR/g.conf --node 1 2>/dev/null && echo"
+	stop ko
+}
+
 part_guard() {
 	local key
 	for key in '' ', key'; do
 		ko_loads memory "$key"
 		stop ko
 	done
+	large_loads ''
+	stop ko
+	start_load ''
 }
 
 part_module() {
@@ -125,11 +150,19 @@ part_module() {
 		measure "packed, 64$key" client bench-pipeline packed -t 64 -n 4096
 		measure "library$key" client bench-pipeline library -t 64 -n 2048
 		stop ko
-		KO_LOG=64M group_up /run/memory 100 1000 ${key:+"Keys=$PWD/key"}
-		watch_leader
-		SIZE=1M measure warm-up propose -n 8
-		SIZE=1M measure "large$key" propose -n 16
+		large_loads "$key"
 		SIZE=4K measure "4 KiB$key" propose -t 64 -b 64 -n 2048
+		stop ko
+		start_load "$key"
+	done
+}
+
+part_python() {
+	local key
+	for key in '' ', key'; do
+		KO_RETAIN=0 group_up /run/memory 100 1000 SnapshotAt=100 ${key:+"Keys=$PWD/key"}
+		LD_LIBRARY_PATH=$PWD PYTHONPATH=$top/tools/libraftko/python \
+			measure "python$key" span 2048 "./chrt --idle 0 $top/tools/bench/pipeline.py g 64 2048 256"
 		stop ko
 	done
 }
@@ -140,11 +173,13 @@ part_libraft() {
 	disks_up
 	for key in '' ', key'; do
 		ko_loads disk "$key"
+		measure "idle$key" idle
 		stop ko
 		ENCRYPTED=$key REALTIME=1 libraft_up /run/disk 100
 		measure warm-up libraft_load propose -t 64 -b 64 -n 8192
 		measure "batch, disk, peer$key" libraft_load propose -t 64 -b 64 -n 16384
 		measure "single, disk, peer$key" libraft_load propose -n 512
+		measure "idle, peer$key" idle
 		stop libraft
 	done
 }
@@ -169,20 +204,26 @@ part_eight() {
 	done
 }
 
-# puts SYSTEM LOAD [SETTING]
-puts() {
+# etcd_loads SYSTEM SUFFIX [SETTING]: the suffix ends the name of each load.
+etcd_loads() {
 	"$1_up" /run/disk 100 1000 "${@:3}"
 	measure warm-up etcd_load propose -t 64 -n 512
-	measure "$2" etcd_load propose -t 64 -n 2048
+	measure "put$2" etcd_load propose -t 64 -n 2048
+	measure "txn$2" etcd_load txn -t 64 -n 512
+	measure "get$2" etcd_load read -t 64 -n 1024
+	measure warm-up etcd_load propose -t 500 -n 500
+	measure "list$2" etcd_load list -n 32
+	measure "idle daemons$2" idle
+	measure "watchers$2" etcd_load watch -t 1000 -n 8
 	stop "$1"
 }
 
 part_etcd() {
 	disks_up
-	puts api put
-	puts api 'put, key' "Keys=$PWD/key"
-	puts etcd 'put, peer'
-	ENCRYPTED=1 puts etcd 'put, peer, key'
+	etcd_loads api ''
+	etcd_loads api ', key' "Keys=$PWD/key"
+	etcd_loads etcd ', peer'
+	ENCRYPTED=1 etcd_loads etcd ', peer, key'
 }
 
 modinfo -F depends ./*.ko | tr , ' ' | xargs -r modprobe -a

@@ -16,12 +16,25 @@ TOLERANCE_PERCENT = 3
 TODAY = "today"
 # The names of loads are those of count_guest.sh.
 BATCH = "batch, memory"
-JUDGED = (BATCH, f"{BATCH}, key", "single, memory", "single, memory, key")
+JUDGED = (BATCH, f"{BATCH}, key", "single, memory", "single, memory, key", "leader of large",
+          "start")
+RAFT_ETCD = {
+    "put": "raft-etcd put, 64 clients",
+    "txn": "transaction, 64 clients",
+    "get": "range of one key, 64 clients",
+    "list": "range of 500 keys",
+    "watchers": "put for 1,000 watchers",
+}
 COMPARED = {
     "batch, disk": "batch of 64",
     "single, disk": "one client",
     "eight, disk": "eight clients",
-    "put": "raft-etcd put, 64 clients",
+    **RAFT_ETCD,
+}
+WITHOUT_COMMANDS = {
+    "start": "a node's start, empty log",
+    "idle": "an idle group, each second",
+    "idle daemons": "the same with raft-etcd",
 }
 IN_MEMORY = {
     BATCH: "batch of 64",
@@ -33,6 +46,7 @@ IN_MEMORY = {
     "library": "libraftko, 64 in flight",
     "packed, 64": "libraftko, packed, 64 in flight",
     "packed": "libraftko, packed, 256 in flight",
+    "python": "Python, 64 in flight",
 }
 # The loads for the ceiling of the throughput, each with its title and the size of a command.
 SIZES = {
@@ -44,9 +58,18 @@ SIZES = {
 }
 # One core of 3 GHz, at an instruction per cycle.
 INSTRUCTIONS_PER_S = 3_000_000_000
+# The cipher's loop does more in a cycle.  This is AES-256-GCM of Linux 6.1, on an AMD EPYC.
+CIPHER_INSTRUCTIONS_PER_BYTE, CIPHER_CYCLES_PER_BYTE = 2.7, 1.3
+FOLLOWERS = 2
 # A column's title, and the suffix of its loads.
 OWN = {"raft.ko": ", key", "unencrypted": ""}
 PEER = {"peer": ", peer, key", "peer, unencrypted": ", peer"}
+# For some loads, another load, and the multiple of its count that the first may need.
+BOUNDS = {
+    **{load + own: (load + peer, 0.5) for load in (*RAFT_ETCD, "idle daemons")
+       for own, peer in zip(OWN.values(), PEER.values())},
+    "python": ("library", 7.0),
+}
 
 Counts = dict[str, int]
 
@@ -122,7 +145,8 @@ def ceiling_table(counts: Counts) -> str:
     for load, (name, size) in SIZES.items():
         plain, keyed = counts.get(f"leader of {load}"), counts.get(f"leader of {load}, key")
         if plain and keyed:
-            rate = INSTRUCTIONS_PER_S / keyed
+            saved = FOLLOWERS * size * (CIPHER_INSTRUCTIONS_PER_BYTE - CIPHER_CYCLES_PER_BYTE)
+            rate = INSTRUCTIONS_PER_S / (keyed - saved)
             rows.append([name, f"{keyed:,}", f"{plain:,}", rounded(rate),
                          rounded(rate * size / 1e6)])
     return table(["The leader's busiest thread", *OWN, "commits/s, estimated", "MB/s, estimated"],
@@ -132,7 +156,9 @@ def ceiling_table(counts: Counts) -> str:
 def counts_tables(run: Run) -> str:
     return (counts_table(run.today, "On disks, read on every node", COMPARED, OWN | PEER)
             + counts_table(run.today, "In memory, without readers", IN_MEMORY, OWN)
-            + ceiling_table(run.today) + f"Counted with {run.toolchain}.\n")
+            + ceiling_table(run.today)
+            + counts_table(run.today, "Without commands", WITHOUT_COMMANDS, OWN | PEER)
+            + f"Counted with {run.toolchain}.\n")
 
 
 def with_tables(page: str, record: Run) -> str:
@@ -161,12 +187,22 @@ def guard(run: Run, record: Run) -> bool:
     return passed
 
 
+def within_bounds(run: Run, record: Run) -> bool:
+    """False if a load of the run needs too much, compared with another one."""
+    counts, passed = record.today | run.today, True
+    for load, (other, factor) in BOUNDS.items():
+        if load in run.today and (ratio := counts[load] / counts[other]) > factor:
+            print(f'"{load}" needs {ratio:.2f} times as much as "{other}", and may need {factor}')
+            passed = False
+    return passed
+
+
 def report(run: Run, record: Run, tap: bool) -> bool:
     if tap:
         print(re.sub(r"(?m)^", "# ", counts_tables(run).rstrip()))
         return guard(run, record)
     print(f"\n{counts_tables(run)}")
-    return BATCH not in run.today or guard(run, record)
+    return (BATCH not in run.today or guard(run, record)) & within_bounds(run, record)
 
 
 def main() -> None:
