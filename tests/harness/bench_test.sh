@@ -14,7 +14,8 @@ counts() {
 	local format='{"module":"'$1'","load":"%s","leader_ns":3000000,"done":1000,"failed":0,"unknown":0,"busy_ns":%s000}\n'
 	# shellcheck disable=SC2059
 	printf "$format" 'single, disk, key' "$2" 'single, disk, peer' 8000 'batch, memory' "$3" 'batch, memory, key' "$4" \
-		'single, memory' "$2" 'single, memory, key' "$2"
+		'single, memory' "$2" 'single, memory, key' "$2" start "$3"
+	printf '{"module":"%s","load":"large","leader_ns":%s,"done":1,"failed":0,"unknown":0,"busy_ns":1}\n' "$1" "$3"
 }
 # judged TOOLCHAIN TODAY RELEASED [OPTION]: runs count_report.py on mock results. TODAY holds three
 # instruction counts for the current module, and RELEASED three for a released module. A test can
@@ -32,7 +33,16 @@ rejects "count: one client 3.1 % above the record" 'not ok - single, memory:' ju
 rejects "count: a batch 3.1 % above the record" 'not ok - batch, memory:' judged gcc-12 '9000 1031 2000' "$released"
 rejects "count: the same with a key" 'not ok - batch, memory, key:' judged gcc-12 '9000 1000 2062' "$released"
 rejects "count: the same in the table" 'not ok' judged gcc-12 '9000 1031 2000' '' ''
-says "^256 B, batch of 64 +3,000 +3,000 +1,000,000 +260$"
+says "^256 B, batch of 64 +3,000 +3,000 +1,300,000 +340$"
+says 'not ok - start:'
+says 'not ok - leader of large:'
+# beside_etcd OURS: reports ranges that take OURS instructions, and 1000 with etcd.
+beside_etcd() {
+	printf '{"module":"today","load":"%s","done":1,"failed":0,"unknown":0,"busy_ns":%s}\n' list "$1" 'list, peer' 1000 >"$tmp/runs"
+	tools/bench/count_report.py "$tmp/record" --runs "$tmp/runs" --toolchain gcc-12
+}
+accepts "count: raft-etcd needs half as much as etcd" beside_etcd 500
+rejects "count: it needs more" '"list" needs 0.51 times' beside_etcd 510
 rejects "count: a page with other figures" 'differs' \
 	tools/bench/count_report.py "$tmp/record" --page Documentation/performance.rst
 rejects "count: both modules are slower" 'not ok' judged gcc-12 '18000 2000 4000' "$doubled"
@@ -144,7 +154,7 @@ accepts "draw: one cluster, without the peers" systems 3
 says '^ko api$'
 accepts "draw: with the peers" systems 3 --peers
 says '^ko api libraft etcd$'
-rejects "draw: an unknown cluster" 'is called 10' planned 1 10
+rejects "draw: an unknown cluster" 'is called 14' planned 1 14
 published_loads() {
 	planned "$(grep -oP 'latency DRAW=\K\d+(?= PEERS)' Documentation/performance.rst)" '' --peers |
 		awk '$2 == "api" { for (i = 3; i <= NF; i++) print $1, substr($i, 7) }' |
@@ -169,6 +179,11 @@ accepts "limits: a large command crosses a slow uplink once" limits 'link="1gbit
 says '^62[01][0-9] 6200$'
 accepts "limits: a slow disk bounds a closed loop" limits 'mb_per_s=100' '"thinkers", 10, 50000' False
 says '^4[89][0-9]{2} 4890$'
+accepts "limits: so does a follower's slow port" limits 'port="1gbit"' '"bursts", 1, 500000' False
+says '^62[0-9]{2} 6200$'
+accepts "limits: a bystander waits for its node's copy of a large command" \
+	limits 'port="200mbit"' '"beside", 200, 8, 200, 1, 1000000, 0' False
+says '^7[0-9]{3} 3000$'
 
 # compared FIELD RELEASED TODAY: reports a comparison of one load. RELEASED and TODAY hold the
 # values of that field in each module's runs.
@@ -192,7 +207,7 @@ rejects "compare: today's noise is no excuse" '^1 of 1 loads' compared p99_ns "$
 EDIT=10d rejects "compare: a run is missing" 'has failed: n x today' compared mean_ns "$steady" "$steady"
 EDIT='1s/"failed":0/"failed":1/' rejects "compare: a proposal fails" 'has failed: n x released' \
 	compared mean_ns "$steady" "$steady"
-rejects "compare: an unknown cluster" 'is called 10' tools/bench/latency_compare.py --plan 1 "$tmp" 10
+rejects "compare: an unknown cluster" 'is called 14' tools/bench/latency_compare.py --plan 1 "$tmp" 14
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: writes a 5 s trace with a heartbeat of node 1 every 20 ms from BEGIN to END.
