@@ -303,7 +303,7 @@ static int pass_records(struct raft_disk_scan *s, struct raft_disk_record *rec)
 
 /*
  * Return the offset of the first possible record in the @len bytes at @p, or else of the last place
- * where a header fits.  Free space has no records, and decoding all of it would double a start's
+ * where a header fits.  Free space has no records, and decoding it would take most of a start's
  * instructions.
  */
 static u32 skip_to_magic(const u8 *p, u32 len)
