@@ -17,7 +17,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 
 from ._fork import notice_fork
-from ._handle import Handle, Outcome, Reply, Request, as_bytes, log
+from ._handle import Handle, Outcome, Reply, Request, as_bytes, log, new_tuple
 from ._native import FIRST_ATTEMPT, LEASE, NO_RESULT, SAME_COMMAND, lib
 from ._thread import NodeThread
 from ._types import Machine, NotDone
@@ -38,14 +38,19 @@ class Attempt(NamedTuple):
 
 def _proposal(command: bytes, session: int, number: int, history: int, timeout: float,
               result: bool, same_command: bool | Attempt) -> Request:
-    if not (0 <= session < 2**64 and 0 <= number < 2**64 and 0 <= history < 2**64):
-        raise ValueError("session, number and history are unsigned 64-bit numbers")
-    if history and not session:
-        raise ValueError("history needs a session")
-    is_first, floor = same_command if isinstance(same_command, Attempt) else (False, 0)
-    flags = (not result) * NO_RESULT | bool(same_command) * SAME_COMMAND | is_first * FIRST_ATTEMPT
-    return Request(lib.raftko_propose, timeout, flags, as_bytes(command, "a command"), session,
-                   number, history, floor)
+    flags, floor = 0 if result else NO_RESULT, 0
+    if session != 0 or number != 0 or history != 0:
+        if not (0 <= session < 2**64 and 0 <= number < 2**64 and 0 <= history < 2**64):
+            raise ValueError("session, number and history are unsigned 64-bit numbers")
+        if history and not session:
+            raise ValueError("history needs a session")
+    if same_command:
+        is_first, floor = same_command if isinstance(same_command, Attempt) else (False, 0)
+        flags |= SAME_COMMAND | is_first * FIRST_ATTEMPT
+    if type(command) is not bytes:
+        command = as_bytes(command, "a command")
+    return new_tuple(Request, (lib.raftko_propose, timeout, flags, command, session, number,
+                               history, floor))
 
 
 class Node(Handle):
@@ -83,7 +88,7 @@ class Node(Handle):
         not wait for the node's state machine.  With history, a session of another history() is
         refused.  Other bytes under a used number raise Unknown, or with same_command NotDone."""
         request = _proposal(command, session, number, history, timeout, result, same_command)
-        return (await self._request(request)).result
+        return _unwrap(await self._start(request)).result
 
     async def barrier(self, *, timeout: float = 30, lease: bool = False) -> None:
         """Afterwards, the state has every command that was acknowledged anywhere before.
@@ -165,10 +170,13 @@ class Node(Handle):
         finally:
             self._end()
 
-    async def _request(self, request: Request) -> Reply:
+    def _start(self, request: Request) -> asyncio.Future[Outcome]:
         future: asyncio.Future[Outcome] = self._bind().create_future()
         self._submit(request, lambda reply: None if future.done() else future.set_result(reply))
-        return _unwrap(await future)
+        return future
+
+    async def _request(self, request: Request) -> Reply:
+        return _unwrap(await self._start(request))
 
 
 class BlockingNode(Handle):
