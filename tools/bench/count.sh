@@ -15,7 +15,7 @@
 #   eight     eight blocking writers: in memory, and on disks beside libraft
 #   etcd      raft-etcd and etcd, with and without encryption between the members
 #
-# The default is all but the guard, and takes about twelve minutes. KO=FILE counts another module.
+# The default is all but the guard, and takes about eight minutes. KO=FILE counts another module.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"

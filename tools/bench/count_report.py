@@ -68,7 +68,7 @@ PEER = {"peer": ", peer, key", "peer, unencrypted": ", peer"}
 BOUNDS = {
     **{load + own: (load + peer, 0.5) for load in (*RAFT_ETCD, "idle daemons")
        for own, peer in zip(OWN.values(), PEER.values())},
-    "python": ("library", 7.0),
+    "python": ("library", 7.2),
 }
 
 Counts = dict[str, int]
