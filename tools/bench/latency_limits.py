@@ -341,8 +341,10 @@ class Bystander(Simulation):
         if not origin:
             enter()
             return
-        for packet in packets_of(0, size):
-            self.send(origin, 0, packet.size, enter if packet.is_last else lambda: None)
+        *earlier, last = packets_of(0, size)
+        for packet in earlier:
+            self.send(origin, 0, packet.size, lambda: None)
+        self.send(origin, 0, last.size, enter)
 
     def enter(self, origin: int, size: int, began: float) -> None:
         packets = packets_of(self.proposed, self.proposed + size)
