@@ -12,7 +12,8 @@ reboot=Documentation/runbooks/reboot.rst cases=tests/runbooks/cases.sh
 edited() {
 	copy Documentation $cases
 	sed -i "$2" "$tmp/tree/$1"
-	tests/runbooks/pages.py check "$tmp/tree/Documentation" "$tmp/tree/$cases" tests/module/suites/production-guest.sh
+	tests/runbooks/pages.py check "$tmp/tree/Documentation" "$tmp/tree/$cases" tests/runbooks/program.sh \
+		tests/module/suites/production-guest.sh
 }
 
 accepts "the manual as it is" edited $reboot ''

@@ -326,7 +326,7 @@ static void command_test(void)
 	make("--size 1M --log 1x5,2c,3x4 --commit 7");
 	run("cp %s %s.before", from, from);
 	ok(RECOVER("") == 1 && !run("grep -q 'no terminal' %s/err", dir) &&
-	   !run("grep -q 'entries above index 7 ' %s/err", dir) &&
+	   !run("grep -q 'Entries above index 7 ' %s/err", dir) &&
 	   access(to, F_OK), "recover: nothing without consent");
 	ok(RECOVER("--yes") == 2 && access(to, F_OK),
 	   "recover: an abbreviation is no consent");
