@@ -19,7 +19,7 @@ by_hand() {
 	began=$(date +%s)
 	trap 'date -s "@$began" >/dev/null' EXIT
 }
-copy() { echo "$TMP"/monitor/files/demo-*; }
+copy_folder() { echo "$TMP"/monitor/files/demo-*; }
 # contents FOLDER: prints each day with its number of files, and the other files.
 contents() { find "$1" -type f -printf '%P\n' | cut -d/ -f1 | LC_ALL=C sort | uniq -c | awk '{ print $2 ":" $1 }' | xargs; }
 # run_at TIME: the group gets a command, and the unit runs. systemd allows five starts in ten seconds.
@@ -28,7 +28,7 @@ run_at() {
 	date -u -s "$1" >/dev/null
 	systemd_on 1 "raftctl propose -q -g demo '$1'; systemctl start raft-backup@demo"
 }
-both_have() { is "$(contents "$LOCAL")" "$1" "the node's files"; is "$(contents "$(copy)")" "${2:-$1}" "the copy"; }
+both_have() { is "$(contents "$LOCAL")" "$1" "the node's files"; is "$(contents "$(copy_folder)")" "${2:-$1}" "the copy"; }
 # ends_with TEXT FILE
 ends_with() {
 	at 1 "raftctl restore trial $2 --force >/dev/null"
@@ -47,7 +47,7 @@ t_days_expire() {
 	both_have '2029-12-30:1 2029-12-31:2 2030-01-01:1'
 
 	# A run offers only its own day, so its cost does not grow with the week.
-	rm "$(copy)"/2029-12-31/0002*
+	rm "$(copy_folder)"/2029-12-31/0002*
 	run_at '2030-01-01 00:01'
 	both_have '2029-12-30:1 2029-12-31:2 2030-01-01:2' '2029-12-30:1 2029-12-31:1 2030-01-01:2'
 
@@ -78,8 +78,8 @@ t_days_lost_folder() {
 	rm "$LOCAL"/2030-01-02/*
 	run_at '2030-01-02 13:00'
 	both_have '2030-01-02:1' '2030-01-01:1 2030-01-02:5'
-	ends_with '2030-01-02 11:59' "$(copy)/2030-01-02/0002_*_11-59-*"
-	ends_with '2030-01-02 12:01' "$(copy)/2030-01-02/0002_*_12-01-*"
+	ends_with '2030-01-02 11:59' "$(copy_folder)/2030-01-02/0002_*_11-59-*"
+	ends_with '2030-01-02 12:01' "$(copy_folder)/2030-01-02/0002_*_12-01-*"
 	run_at '2030-01-03 00:00'
 	both_have '2030-01-02:1 2030-01-03:1' '2030-01-02:5 2030-01-03:1'
 }
@@ -97,7 +97,7 @@ t_days_drifted() {
 	all_drift
 	for day in 3 4 5; do run_at "2030-01-0$day 12:00"; done
 	both_have '2030-01-04:1 2030-01-05:1 demo.LKG.backup:1'
-	cmp "$TMP/newest" "$(copy)/demo.LKG.backup"
+	cmp "$TMP/newest" "$(copy_folder)/demo.LKG.backup"
 
 	# The same with the nightly backup, and its copy.conf.
 	kill $!
@@ -107,8 +107,8 @@ t_days_drifted() {
 	cp "$TMP/local/demo.Wed.backup" "$TMP/newest"
 	all_drift
 	for day in 8 9; do run_at "2030-01-0$day 12:00"; done
-	is "$(contents "$(copy)")" 'demo.LKG.backup:1 demo.Tue.backup:1 demo.Wed.backup:1' "the nightly copy"
-	cmp "$TMP/newest" "$(copy)/demo.LKG.backup"
+	is "$(contents "$(copy_folder)")" 'demo.LKG.backup:1 demo.Tue.backup:1 demo.Wed.backup:1' "the nightly copy"
+	cmp "$TMP/newest" "$(copy_folder)/demo.LKG.backup"
 }
 t "while all nodes have drifted, both kinds of copy keep the last known good backup" t_days_drifted 1
 
@@ -144,7 +144,7 @@ t_days_alerts() {
 
 	# The way back to nightly backups.
 	at 1 "rm /etc/systemd/system/raft-backup@demo.*.d/*.conf; $(minute_example demo 4)"
-	ls "$(copy)"/demo.???.backup
+	ls "$(copy_folder)"/demo.???.backup
 	age 1 '47 hours'
 	alert_quiet 1 RaftBackupMissing
 }
