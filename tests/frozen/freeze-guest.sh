@@ -16,6 +16,7 @@ form() {
 }
 
 back_up() { ctl 1 backup "$1" "$KEPT/$1.backup"; }
+extend_chain() { ctl 1 backup "$1" "$KEPT/$1.chain/"; }
 
 # Commands before and after a snapshot, with and without a session, from two terms.
 store_plain() {
@@ -25,13 +26,16 @@ store_plain() {
 	index=$(ctl 1 propose -g plain --session "$(<"$EXPECTED/session")" --serial 1 early)
 	raft_level plain 1 2 3
 	for i in 1 2 3; do echo state | ctl $i snapshot -g plain --file - --index "$index"; done
+	extend_chain plain
 	lines late 3 | propose plain 2 -q
+	extend_chain plain
 	until_true ctl 1 transfer -g plain $(($(raft_get plain 1 leader) % 3 + 1))
 	ctl 3 propose -g plain --session "$(<"$EXPECTED/session")" --serial 2 once >"$EXPECTED/index"
 	printf '%09000d\n' 7 | propose plain 1 -q
 	raft_level plain 1 2 3
 	{ lines late 3; echo once; printf '%09000d\n' 7; } >"$EXPECTED/commands"
 	back_up plain
+	extend_chain plain
 	ctl 1 member list plain | cut -f3 >"$EXPECTED/members"
 	ctl 4 join plain 10.77.0.1 --token-file "$KEPT/plain.token"
 	ctl 4 leave plain
@@ -108,11 +112,13 @@ store_etcd() {
 	for i in 1 2 3; do ctl $i set -g store SnapshotAt=5; done
 	until_true snapshots_beyond "$(raft_get store 1 last)"
 	for i in 1 2 3; do ctl $i set -g store SnapshotAt=100; done
+	extend_chain store
 	writes 2 2
 	keys 3 >"$EXPECTED/keys"
 	keys 3 5 >"$EXPECTED/keys-at-5"
 	leases 3 >"$EXPECTED/leases"
 	back_up store
+	extend_chain store
 	for i in 1 2 3; do daemon_down $i; done
 }
 
@@ -140,6 +146,7 @@ t_freeze() {
 	store_unfinished_leave
 	store_etcd
 	store_service
+	ls "$KEPT"/{plain.chain/0003,store.chain/0002}_*.commands
 	for group in plain total store web; do
 		raft_level "$group" 1 2 3
 		raft_down "$group" 1 2

@@ -181,6 +181,19 @@ t_backups() {
 	[ ! -e "$EXPECTED/members" ] || refuses_second_restore
 }
 
+# The last file of each chain has the state of the full backups, and an earlier file has its own minute.
+t_chains() {
+	thaw
+	rm -rf "$TMP"/node[34]/{etc,lib}/*
+	ctl 4 restore plain "$KEPT"/plain.chain/0003_*.commands
+	has_plain 4
+	ctl 4 restore store "$KEPT"/store.chain/0002_*.commands
+	daemon_up 4
+	has_store 4
+	ctl 3 restore earlier "$KEPT"/plain.chain/0002_*.commands
+	raft_log earlier 3 | cmp - <(lines late 3)
+}
+
 # shellcheck disable=SC2046
 [ $# != 0 ] || set -- $(basename -s .tar.xz tests/frozen/*.tar.xz | sort -V)
 for version; do
@@ -188,5 +201,7 @@ for version; do
 	t "... also with one member of three down" t_member_down 4
 	# The first two releases had no backups.
 	[[ $version == 0.1+2026@(1127|1229) ]] || t "... and its backups are restored" t_backups 4
+	# Chains began with 0.13.
+	[[ $version == 0.@([1-9]|1[012]|1+*) ]] || t "... and so are its chains of backups" t_chains 4
 done
 tests_done
