@@ -12,7 +12,7 @@ reboot=Documentation/runbooks/reboot.rst cases=tests/runbooks/cases.sh
 edited() {
 	copy Documentation $cases
 	sed -i "$2" "$tmp/tree/$1"
-	tests/runbooks/pages.py check "$tmp/tree/Documentation" "$tmp/tree/$cases" tests/runbooks/program.sh \
+	tests/runbooks/pages.py check "$tmp/tree/Documentation" "$tmp/tree/$cases" tests/runbooks/{release,program}.sh \
 		tests/module/suites/production-guest.sh
 }
 

@@ -98,7 +98,7 @@ tried_targets() {
 all_targets_tried() { named_targets >$dir/targets && no_match -vxFf <(tried_targets) $dir/targets; }
 tap_check "a test runs each make target that the manual names" all_targets_tried
 tap_check "the pictures match their sources" Documentation/pictures/draw.sh --check
-tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation tests/runbooks/{cases,program}.sh tests/module/suites/production-guest.sh
+tap_check "each runbook has a test" tests/runbooks/pages.py check Documentation tests/runbooks/{cases,release,program}.sh tests/module/suites/production-guest.sh
 tap_include '' tap_at_least 11 tests/lint/documents.py
 tap_include '' tests/lint/cited_pages.sh
 tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&

@@ -40,5 +40,11 @@ t_upgrade_apt() {
 		apt_upgrade
 		is "$(dpkg-query --root="$root" -W -f '${Version}')" "$new" "the version after $command"
 	done 3<"$TMP/commands"
+
+	command=$(grep -oP '# \Kapt install .*' "$TOP/Documentation/releases.rst")
+	old=$(grep -oP '\*_\K[0-9.]+' <<<"$command")+20270101.120000.ge3ac3275
+	package "$old" "$TMP/deb"
+	apt_upgrade
+	is "$(dpkg-query --root="$root" -W -f '${Version}')" "$old" "the version after $command"
 }
-t "the runbook's apt commands install this version beside older packages, and fail without it" t_upgrade_apt
+t "the runbook's apt commands install this version beside older packages, fail without it, and go back" t_upgrade_apt

@@ -109,7 +109,7 @@ def script(page, title):
             (calls if section == (page.stem, title) else linked).append(call)
         else:
             raise ValueError(f"step {n} does not say on which machine it runs")
-    if not functions or "raftctl health" not in functions[-1]:
+    if not functions or not re.search("raftctl health|raftdump --check", functions[-1]):
         raise ValueError("the last step is no check")
     own = sections(page)[title]
     if linked:
