@@ -150,14 +150,29 @@ static int backup_to_folder(struct backup_job *job, const char *group, const cha
 	return CTL_OK;
 }
 
+/* Return why a backup must not take the place of what is at @path, or NULL. */
+static const char *reason_to_refuse(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	struct archive_name name;
+	struct stat st;
+
+	if (!strcmp(path, "-") || stat(path, &st))
+		return NULL;
+	if (S_ISDIR(st.st_mode))
+		return "is a directory: name a file, or add a slash to add a file to it";
+	if (archive_name_parse(slash ? slash + 1 : path, &name))
+		return "the folder's later backups may need this file: choose another name";
+	return NULL;
+}
+
 static int backup(struct backup_job *job, const char *group, const char *path)
 {
 	bool is_folder = path[strlen(path) - 1] == '/';
-	struct stat st;
+	const char *refusal = is_folder ? NULL : reason_to_refuse(path);
 
-	if (!is_folder && strcmp(path, "-") && !stat(path, &st) && S_ISDIR(st.st_mode)) {
-		ctl_warn("%s: is a directory: name a file, or add a slash to add a file to it",
-			 path);
+	if (refusal) {
+		ctl_warn("%s: %s", path, refusal);
 		return CTL_FAILED;
 	}
 	return ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?:

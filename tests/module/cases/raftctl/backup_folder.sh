@@ -106,6 +106,8 @@ t_folder_refusals() {
 	done
 	restores 4 "$(file 2)"
 	cp "$TMP/good/$name" "$DAY"
+	for n in 1 3; do refused 1 'later backups may need' ctl 1 backup g "$(file $n)"; done
+	diff -r "$DAY" "$TMP/good"
 	cp "$last" "$TMP/renamed"
 	refused 1 'only continues others' restore "$TMP/renamed"
 	refused 1 'stdin: .*only continues others' restore - "<$last"
@@ -116,10 +118,11 @@ t_folder_refusals() {
 	rm "$RAFT_DIR"/g.?.*
 	cluster g 1
 	write 6
-	ctl 1 backup g "$(file 3)"
+	ctl 1 backup g "$TMP/foreign"
+	mv "$TMP/foreign" "$(file 3)"
 	is_refused "$name: it is a backup of another group" "$last"
 }
-t "a missing, damaged or foreign file is refused by its name" t_folder_refusals 2
+t "a missing, damaged or foreign file is refused by its name, and no backup replaces a file" t_folder_refusals 2
 
 adds() { add "${@:2}"; is "$(kinds | sed 's/.* //')" "$1" "the kind of the last file"; }
 
