@@ -112,17 +112,19 @@ static bool held_transfer_succeeds(int fd)
  *
  * Called before a stop, so that the other nodes need not wait for an election timeout. Warns if the
  * transfer fails, and is silent if there is nothing to transfer.
+ *
+ * Return: false if the transfer has failed.
  */
-void ctl_hand_over(const char *group)
+bool ctl_hand_over(const char *group)
 {
 	struct raft_ioc_transfer result;
 	struct ctl_snapshot snap;
-	const char *text;
+	const char *text = NULL;
 	int fd, ret;
 
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
-		return;
+		return true;
 	ret = raft_ioc_attach(fd, group);
 	if (!ret)
 		ret = raft_ioc_status(fd, &snap.st, snap.peers);
@@ -138,6 +140,7 @@ void ctl_hand_over(const char *group)
 		ctl_warn("%s: no other node took over: %s", snap.st.name, text);
 out:
 	close(fd);
+	return !text;
 }
 
 const struct ctl_command ctl_transfer_command = {

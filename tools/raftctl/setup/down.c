@@ -14,14 +14,16 @@ struct down_options {
 	bool force;
 };
 
-/* Hand over first, because --pre-down runs only while the keeper still uses its lease. */
+/*
+ * Hand over first, because --pre-down runs only while the keeper still uses its lease.  A preferred
+ * node may lead again by the time that its program has ended, so ctl_down() hands over once more.
+ */
 static int orderly_down(int fd, const char *group, bool transfer)
 {
 	int code, request;
 
-	if (transfer)
-		ctl_hand_over(group);
-	code = ctl_service_end(fd, &request) ?: ctl_down(group, false);
+	transfer = transfer && ctl_hand_over(group);
+	code = ctl_service_end(fd, &request) ?: ctl_down(group, transfer);
 	if (request >= 0)
 		close(request);
 	return code;

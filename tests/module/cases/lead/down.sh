@@ -73,6 +73,27 @@ t "down lets a program stop in order, and release its claim" t_down_in_time 4
 t_down_no_transfer() { down_releases --no-transfer; }
 t "so does down --no-transfer" t_down_no_transfer 4
 
+# No other node has a keeper, so the preferred node leads again while its program stops.
+t_down_leads_again() {
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3
+	ctl 1 set g Priority=5
+	hold 1 -- "${ORDERLY[@]}"
+	keeper_says 1 'the service runs'
+	stops
+	isnt "$(raft_get g 2 leader)" 1 "the leader that node 2 follows"
+}
+t "down hands over again if its node has taken the leadership back" t_down_leads_again 4
+
+t_down_without_majority() {
+	program_on_1 "${ORDERLY[@]}"
+	raft_down g 2 3
+	ctl 1 down g 2>"$TMP/said"
+	is "$(grep -c 'no other node took over' "$TMP/said")" 1 "the failed hand-overs"
+}
+t "down does not repeat a hand-over that has failed" t_down_without_majority 4
+
 t_down_lone_node() {
 	keepers_up 1 --stop 1s --check true -- sh -c "trap '' TERM; exec sleep 7d"
 	until_true program_runs
