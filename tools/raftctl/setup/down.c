@@ -4,6 +4,7 @@
  */
 #include "setup.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -29,6 +30,12 @@ static int orderly_down(int fd, const char *group, bool transfer)
 	return code;
 }
 
+/* No group can have this name, and the kernel checks the caller's privileges first. */
+static bool may_stop(int fd)
+{
+	return raft_ioc_stop(fd, "/") != -EPERM;
+}
+
 /* Stop @group (NULL: the only group).  @arg is a struct down_options. */
 static int group_down(const char *group, void *arg)
 {
@@ -37,8 +44,8 @@ static int group_down(const char *group, void *arg)
 
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
-	/* ctl_down() explains a missing group, and refuses a fenced service without ending it. */
-	if (opt->force || raft_ioc_attach(fd, group) || raft_ioc_fence_token(fd))
+	/* If the kernel will refuse the stop, ctl_down() says why, and the program is not ended. */
+	if (opt->force || !may_stop(fd) || raft_ioc_attach(fd, group) || raft_ioc_fence_token(fd))
 		code = ctl_down(group, opt->transfer);
 	else
 		code = orderly_down(fd, group, opt->transfer);

@@ -94,6 +94,13 @@ t_down_without_majority() {
 }
 t "down does not repeat a hand-over that has failed" t_down_without_majority 4
 
+t_down_not_allowed() {
+	program_on_1 "${ORDERLY[@]}"
+	refused 1 'CAP_SYS_ADMIN are needed' ns 1 setpriv --bounding-set -sys_admin "$RAFT_TOOLS/raftctl" down g --no-transfer
+	[ ! -e "$TMP/clean" ] || fail "the program was ended"
+}
+t "down leaves the program alone if the caller may not stop the node" t_down_not_allowed 4
+
 t_down_lone_node() {
 	keepers_up 1 --stop 1s --check true -- sh -c "trap '' TERM; exec sleep 7d"
 	until_true program_runs
