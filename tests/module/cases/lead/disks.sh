@@ -36,6 +36,19 @@ t_disk_visitor() {
 }
 t "a visitor of the program's mount is named, and awaited by a move, by leave and by down" t_disk_visitor 4
 
+# As from a container, the path of the program's control group leads nowhere.
+t_disk_status_elsewhere() {
+	local cgroup=/sys/fs/cgroup/elsewhere
+	file_system
+	in_namespace "$MOUNT; exec sleep 1d"
+	mkdir $cgroup
+	ns 1 sh -ec "echo 0 >$cgroup/cgroup.procs; exec unshare --cgroup --mount sh -ec 'umount /sys/fs/cgroup
+		mount -t cgroup2 none /sys/fs/cgroup; exec $RAFT_TOOLS/raftctl lead g --status'" 2>"$TMP/said"
+	until_true rmdir $cgroup
+	is "$(output cat "$TMP/said")" "" "the warnings"
+}
+t "the status does not take the running program for a visitor of its own disk" t_disk_status_elsewhere 4
+
 t_disk_keeper_killed() {
 	local guard
 	visited_program

@@ -101,6 +101,15 @@ t_down_not_allowed() {
 }
 t "down leaves the program alone if the caller may not stop the node" t_down_not_allowed 4
 
+# ip netns exec mounts a new /sys, which has no control groups.
+t_down_without_cgroups() {
+	hanging_write
+	refused 1 'have not ended' ip netns exec n1 "$RAFT_TOOLS/raftctl" down g --no-transfer
+	dmsetup resume db
+	ip netns exec n1 "$RAFT_TOOLS/raftctl" down g
+}
+t "down finds the program under ip netns exec too" t_down_without_cgroups 4
+
 t_down_lone_node() {
 	keepers_up 1 --stop 1s --check true -- sh -c "trap '' TERM; exec sleep 7d"
 	until_true program_runs
