@@ -24,7 +24,7 @@ static int orderly_down(int fd, const char *group, bool transfer)
 	int code, request;
 
 	transfer = transfer && ctl_hand_over(group);
-	code = ctl_service_end(fd, &request) ?: ctl_down(group, transfer);
+	code = ctl_service_end(fd, &request) ?: ctl_down(group, transfer && request >= 0);
 	if (request >= 0)
 		close(request);
 	return code;
