@@ -96,18 +96,31 @@ bool raft_source_has_choice(struct raft_link *link, const struct sockaddr_storag
 	return !route6_prefers(link->ep->net, sock->sk, (const void *)to, own->addr);
 }
 
-/* Judge the last round's answers of @peer, and probe it again.  Returns true if it has answered. */
+/*
+ * Judge the answers of the @last round.  If the node's own address has worked since the addresses
+ * changed, its probe was probably just lost, so the route's source must win several rounds.
+ */
+static struct raft_peer_source next_source(struct raft_peer_source last)
+{
+	struct raft_peer_source next = { .is_probed = true };
+
+	if (last.own_answered)
+		next.patience = RAFT_PROBE_ROUNDS;
+	else if (last.patience)
+		next.patience = last.patience - last.route_answered;
+	else
+		next.by_route = last.by_route || last.route_answered;
+	return next;
+}
+
+/* Probe @peer again.  Returns true if it has answered the source that is now in use. */
 static bool probe_sources(struct raft_link *link, struct raft_net_peer *peer)
 {
 	struct raft_ioc_member to = raft_address_from_sockaddr(&peer->addr);
 	struct raft_peer_source last = peer->source;
-	bool answered = last.own_answered || last.route_answered;
 	u8 addr[RAFT_ADDR_BYTES];
 
-	peer->source = (struct raft_peer_source) {
-		.by_route = answered ? !last.own_answered : last.by_route,
-		.is_probed = true,
-	};
+	peer->source = next_source(last);
 	if (peer->source.by_route && !last.by_route)
 		raft_printk_ratelimited(link->printk, LOGLEVEL_INFO,
 					"%s: node %u does not answer this node's address, so the route chooses the source\n",
@@ -116,7 +129,7 @@ static bool probe_sources(struct raft_link *link, struct raft_net_peer *peer)
 	if (last.is_probed && !last.own_answered)
 		raft_probe_send(link, addr, SOURCE_PROBE | 1, true);
 	raft_probe_send(link, addr, SOURCE_PROBE, false);
-	return answered;
+	return peer->source.by_route ? last.route_answered : last.own_answered;
 }
 
 /* Run a round, which is due.  The next one comes sooner while a probed member is silent. */

@@ -25,16 +25,32 @@ drops() {
 
 t_source_configured() {
 	second_address 1
-	drops 2 'ip saddr 10.77.0.11' 'ip6 saddr fd77::11'
+	# Until node 2 has started, it may be probed from the route's source. A probe has the receiver id 0.
+	drops 2 'ip saddr 10.77.0.11 @th,224,32 != 0' 'ip6 saddr fd77::11 @th,224,32 != 0'
 	cluster g 2
 	cluster six 2 -6
+	drops 2 'ip saddr 10.77.0.11' 'ip6 saddr fd77::11'
 	for group in g six; do
 		until_true ctl 1 transfer $group 1
 		head -c 100000 /dev/zero | ctl 1 propose -g $group --stdin
 	done
-	is "$(ns 2 nft list ruleset | grep -o 'packets [0-9]*' | xargs)" 'packets 0 packets 0' "the dropped datagrams"
+	sleep 2
+	is "$(ns 2 nft list ruleset | grep -oP 'packets \K\d+' | xargs)" '0 0 0 0' "the dropped datagrams"
 }
 t "a node sends from its configured address, whichever the route prefers" t_source_configured 2
+
+t_source_lost_probes() {
+	second_address 1
+	cluster g 2
+	# Four of five probes get lost, starting with the second one.
+	drops 2 'ip saddr 10.77.0.1 @th,224,32 0 numgen inc mod 5 != 0'
+	until_true eval "ns 2 nft list ruleset | grep 'packets [1-9][0-9]'"
+	! klog_has 'the route chooses the source|sends from' || fail "the node has left its address"
+	drops 2 'ip saddr 10.77.0.1'
+	klog_gets 'the route chooses the source'
+	until_true ctl 2 propose -g g -q new
+}
+t "lost probes do not make a node leave its address, but a lasting filter does" t_source_lost_probes 2
 
 t_source_per_group() {
 	local group
