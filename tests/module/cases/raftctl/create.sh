@@ -309,14 +309,19 @@ t_join_terminal() {
 }
 t "on a terminal, join asks for the token and shows its progress" t_join_terminal 2
 
-t_join_replace_stalls() {
+# replacement_stalls: node 3 is dead, and machine 4 drops the packets that it needs to catch up.
+replacement_stalls() {
 	three
 	head -c 50000 /dev/zero | ctl 1 propose -g g -q --stdin
 	until_true ctl 1 transfer g 1
 	stop 3
 	ns 4 nft 'table inet t { chain in { type filter hook input priority -1; udp length > 1200 drop; }; }'
+}
+
+t_join_replace_stalls() {
+	replacement_stalls
 	refused 1 . joins 4 --replace 3
-	tail -n 1 "$TMP/err" | grep 'node 3 stays removed, and this machine has not joined'
+	tail -n 1 "$TMP/err" | grep 'node 3 stays removed, .* Mend the cause, and repeat the command'
 	members_are 1 '1 voter 2 voter'
 	untouched 4
 	ns 4 nft delete table inet t
@@ -327,3 +332,12 @@ t_join_replace_stalls() {
 	is "$(matching removed cat "$TMP/err")" "" "the report of a removal"
 }
 t "a failed replacement says that the dead node stays removed, and can be repeated" t_join_replace_stalls 5
+
+t_join_replace_times_out() {
+	replacement_stalls
+	refused 5 'it may become one' joins 4 --replace 3 --timeout 10s
+	tail -n 1 "$TMP/err" | grep 'node 3 stays removed, .* until this machine has joined$'
+	ns 4 nft delete table inet t
+	until_true eval "ctl 1 member list g | grep '^4.voter'"
+}
+t "... but one that times out reports no failure, because it may complete by itself" t_join_replace_times_out 4
