@@ -13,11 +13,11 @@ is "$rc" 0 "the configuration in raft.conf(5)"
 
 # Extract the raftctl commands from the indented examples, without comments or shell syntax. Skip
 # lead, create, join and restore, which would change this machine: tests in guests run those.
-# tests/runbooks executes the runbooks, and the commands for Ansible.
+# tests/runbooks executes the runbooks, and the commands for Ansible. "raftctl 0.12" is output.
 mapfile -t pages < <(find "$top/Documentation" -name '*.rst' ! -path '*/Documentation/runbooks/*')
 # shellcheck disable=SC2016 # the documents say $(
 sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "${pages[@]}" | grep -E '^ {3,}' |
-	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create)|^ *(raftctl:|NOTE|ansible) ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/; s/$session/1/; s/%i/demo/g' |
+	grep -vE '`|raftctl (lead|create|join|restore|recover .*--create|[0-9])|^ *(raftctl:|NOTE|ansible) ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/; s/$session/1/; s/%i/demo/g' |
 	grep -oE '\braftctl [^&|;>()]*' | sed 's/ *$//' | sort -u >commands
 ( umask 077; ctl genkey >demo.key )
 n=0
