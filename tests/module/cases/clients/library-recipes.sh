@@ -139,7 +139,7 @@ digests() {
 others_join() { local i; for i in 1 3; do on_machine $i "raftctl join demo 10.77.0.2 <$TMP/token"; done; }
 
 t_library_drift() {
-	local i desks=() index backup
+	local i desks=() index backup file
 	use_python_package
 	on_machine 2 "raftctl create demo --address 10.77.0.2 --log-size 1M >$TMP/token"
 	others_join
@@ -158,15 +158,16 @@ t_library_drift() {
 
 	backup=$(recipe "$DRIFT" '^raftctl backup')
 	on_machine 2 "$backup"
+	read -r _ _ _ file _ <<<"$backup"
 	for i in 1 2 3; do
 		stop_desk $i
 		mv "$TMP/desk.$i"{,.old}
 		on_machine $i 'raftctl leave demo --force'
 	done
-	on_machine 2 "raftctl restore demo ${backup##* } --address 10.77.0.2:7000 >$TMP/token"
+	on_machine 2 "raftctl restore demo $file --address 10.77.0.2:7000 >$TMP/token"
 	others_join
 	for i in 1 2 3; do desk_on $i; done
 	is "$(digests)" "201 201 201" "the digests after the repair"
-	rm "${backup##* }"
+	rm "$file"
 }
 t "library: the manual's steps rebuild replicas of which no majority is sound" t_library_drift
