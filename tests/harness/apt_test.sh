@@ -81,4 +81,16 @@ rejects "a source that apt really lacks" 'no trixie-security' mirror bookworm-se
 stand_in bin/id 'echo 1000'
 rm updates
 rejects "an ordinary user cannot fetch the lists" 'As root: apt-get update' mirror bookworm
+
+sources_stay_whole() {
+	. tools/lab/lib.sh
+	. tools/lab/archive.sh
+	CACHE=$tmp/cache
+	update() { :; }
+	mirror() { echo http://mirror/; }
+	newest_lists
+	mirror() { [ "$(cat "$CACHE"/apt/*/sources.list | wc -l)" = 2 ] && echo http://mirror/; }
+	newest_lists
+}
+accepts "another process never sees a part of the private sources" sources_stay_whole
 tap_done

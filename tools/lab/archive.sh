@@ -30,7 +30,9 @@ lists() {
 	for suite in $1; do
 		uri=$(mirror "$suite")
 		echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $suite main"
-	done >"$dir/sources.list"
+	done >"$dir/sources.tmp"
+	# Other processes run apt without the lock, and an update deletes the lists of a missing suite.
+	mv "$dir/sources.tmp" "$dir/sources.list"
 	LISTS=(-o "Dir::Etc::SourceList=$dir/sources.list" -o Dir::Etc::SourceParts=/dev/null
 		-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache=$dir/cache"
 		-o "APT::Architectures::=$2" -o "APT::Architectures::=$DEBIAN_ARCH" -o APT::Sandbox::User=root)
