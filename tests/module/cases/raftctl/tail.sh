@@ -77,7 +77,7 @@ t_tail_keeps_up() {
 	ctl 1 read g
 	ctl 1 snapshot g --empty
 	ctl 1 propose -g g -q second
-	wait $reader
+	wait $reader || fail "tail has exited with $?: $(<"$TMP/out.err")"
 	is "$(xargs <"$TMP/out")" "first second" "the output"
 }
 t "a tail that keeps up survives an election and a compaction" t_tail_keeps_up
