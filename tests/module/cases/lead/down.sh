@@ -15,7 +15,7 @@ program_runs() { pgrep -xf 'sleep 7d' >/dev/null; }
 
 # stops OPTION...: raftctl down succeeds silently on node 1, and only after the program's end.
 stops() {
-	program_runs
+	until_true program_runs
 	ctl 1 down g "$@" 2>"$TMP/said"
 	! program_runs || fail "the program outlives raftctl down"
 	! node_runs 1 || fail "the node still runs"
