@@ -75,6 +75,8 @@ t_tail_keeps_up() {
 	until_true grep -q first "$TMP/out"
 	ctl "$leader" transfer g "$(others 3 "$leader" | cut -c1)"
 	ctl 1 read g
+	# The reader must pass the new term's no-op, and may not get the CPU until simulated time advances.
+	sleep 0.1
 	ctl 1 snapshot g --empty
 	ctl 1 propose -g g -q second
 	wait $reader || fail "tail has exited with $?: $(<"$TMP/out.err")"
