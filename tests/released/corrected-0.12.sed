@@ -5,3 +5,6 @@
 s/'module is older than 0.11\.\*install 0.11 first'/'module is older than 0.12.*install 0.12 first'/
 /^is .*'older than'.* but not by backup"$/s/ 0 "\.\.\. but not by/ 1 "... also by/
 s/'backup of this module needs the raftctl of 0.10' (.*) "\.\.\. unless it/'older than 0.12' \1 "... also if it/
+
+# On simulated time, the reader may get no CPU before the compaction, whichever version it has.
+/^t_tail_keeps_up/,/^}/s/^\tctl 1 read g$/&; sleep 0.1/
