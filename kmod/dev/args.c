@@ -8,7 +8,6 @@
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
-#include <linux/err.h>
 #include <linux/fs.h>
 #include <linux/major.h>
 #include <linux/printk.h>
@@ -148,41 +147,17 @@ int raft_args_keys(struct raft_keys **keys, const char *what, u64 from, u32 n,
 }
 
 /**
- * raft_outcome_take() - copy the arguments in, and clear their output fields in user space
- * @oc: describes the arguments; all fields must be set
- * @min: see raft_args_in()
- *
- * Return: 0, or an error from raft_args_in().
- */
-int raft_outcome_take(const struct raft_outcome *oc, size_t min)
-{
-	int err = raft_args_in(oc->ioc, oc->size, min, oc->arg);
-
-	if (err)
-		return err;
-	memset(oc->outcome, 0, oc->ioc + oc->size - (void *)oc->outcome);
-	raft_args_tell(oc->arg, oc->ioc, oc->size);
-	return 0;
-}
-
-/**
  * raft_outcome_begin() - write "outcome unknown" to user space, in case the final copy fails
- * @oc: the validated arguments; *@oc->outcome is set to RAFT_OUTCOME_UNKNOWN
- * @file: an open /dev/raft
+ * @call: an ioctl that reports a RAFT_OUTCOME_* value
+ * @outcome: that field of its argument; is set to RAFT_OUTCOME_UNKNOWN
+ * @size: size of its argument
  *
- * Return: the file's group, or an ERR_PTR() of -ENODEV or -EFAULT.
+ * Return: 0, -EFAULT.
  */
-struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
-				      struct file *file)
+int raft_outcome_begin(const struct raft_call *call, u32 *outcome, size_t size)
 {
-	struct raft_group *g = raft_file_group(file);
-	int err;
-
-	if (IS_ERR(g))
-		return g;
-	*oc->outcome = RAFT_OUTCOME_UNKNOWN;
-	err = raft_args_out(oc->arg, oc->ioc, oc->size);
-	return err ? ERR_PTR(err) : g;
+	*outcome = RAFT_OUTCOME_UNKNOWN;
+	return raft_args_out(call->arg, call->ioc, size);
 }
 
 /*

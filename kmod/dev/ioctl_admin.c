@@ -15,14 +15,13 @@
 #include "lib/settings.h"
 #include "raft_dev.h"
 
-/* Minimum valid sizes: the sizes in API version 2, which introduced these structures. */
-#define RAFT_MEMBERS_V2		offsetofend(struct raft_ioc_members, index)
+/* Minimum valid size: the size in API version 2, which introduced the structure. */
 #define RAFT_CHANGE_V2		offsetofend(struct raft_ioc_change, member)
-#define RAFT_TRANSFER_V2	offsetofend(struct raft_ioc_transfer, leader)
-#define RAFT_SET_V2		offsetofend(struct raft_ioc_set, reserved)
 
-static int members_check(const struct raft_ioc_members *m)
+int raft_ioctl_members_check(const void *ioc)
 {
+	const struct raft_ioc_members *m = ioc;
+
 	if (m->flags & ~(RAFT_MEMBERS_JOINT | RAFT_MEMBERS_FORCE))
 		return raft_args_refuse("members", "flags: unknown flag");
 	if (!m->n_changes || m->n_changes > RAFT_NODES_MAX)
@@ -61,106 +60,60 @@ static int members_copy(struct raft_change *c, const struct raft_ioc_members *m)
 	return 0;
 }
 
-static int members_prepare(struct raft_admin *req, struct raft_ioc_members *m)
+static int members_request(const struct raft_call *call, struct raft_admin *req)
 {
-	int err = members_check(m);
+	struct raft_group *g = raft_file_group(call->file);
+	struct raft_ioc_members *m = call->ioc;
+	int err = PTR_ERR_OR_ZERO(g) ?: raft_outcome_begin(call, &m->outcome, sizeof(*m));
 
-	if (!err)
-		err = members_copy(&req->change, m);
+	if (err)
+		return err;
 	/* An abort has its own request type, as the change to abort may be pending on this node. */
-	if (!err && req->change.item[0].op == RAFT_OP_ABORT)
+	if (req->change.item[0].op == RAFT_OP_ABORT)
 		req->op = RAFT_ADMIN_ABORT;
-	return err;
-}
-
-static int members_request(struct file *file, struct raft_admin *req,
-			   struct raft_ioc_members *m,
-			   const struct raft_outcome *oc)
-{
-	struct raft_group *g = raft_outcome_begin(oc, file);
-	int err;
-
-	if (IS_ERR(g))
-		return PTR_ERR(g);
 	err = raft_admin_wait(g->requests, req, m->timeout_ms, &m->outcome);
 	if (m->outcome != RAFT_OUTCOME_UNKNOWN)
 		m->index = req->index;
 	if (err == -EHOSTDOWN)
 		memcpy(m->silent, req->silent, sizeof(m->silent));
-	raft_args_tell(oc->arg, m, sizeof(*m));
+	raft_args_tell(call->arg, m, sizeof(*m));
 	return err;
 }
 
-/**
- * raft_ioctl_members() - handle RAFT_IOC_MEMBERS
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_members
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_members(struct file *file, void __user *arg)
+long raft_ioctl_members(const struct raft_call *call)
 {
-	struct raft_ioc_members m;
-	const struct raft_outcome oc = { arg, &m, sizeof(m), &m.outcome };
-	struct raft_admin *req;
+	struct raft_admin *req = raft_admin_new(RAFT_ADMIN_CHANGE);
 	int err;
 
-	err = raft_may_admin(file);
-	if (!err)
-		err = raft_outcome_take(&oc, RAFT_MEMBERS_V2);
-	if (err)
-		return err;
-	req = raft_admin_new(RAFT_ADMIN_CHANGE);
 	if (!req)
 		return -ENOMEM;
-	err = members_prepare(req, &m);
-	if (!err)
-		err = members_request(file, req, &m, &oc);
+	err = members_copy(&req->change, call->ioc) ?: members_request(call, req);
 	raft_waiter_put(&req->w);
 	return err;
 }
 
-static int transfer_request(struct file *file, struct raft_admin *req,
-			    struct raft_ioc_transfer *t,
-			    const struct raft_outcome *oc)
+int raft_ioctl_transfer_check(const void *ioc)
 {
-	struct raft_group *g = raft_outcome_begin(oc, file);
-	int err;
+	const struct raft_ioc_transfer *t = ioc;
 
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	req->target = t->target;
-	err = raft_admin_wait(g->requests, req, t->timeout_ms, &t->outcome);
-	t->leader = READ_ONCE(g->pub.st.leader);
-	raft_args_tell(oc->arg, t, sizeof(*t));
-	return err;
+	return t->flags ? raft_args_refuse("transfer", "flags: not 0") : 0;
 }
 
-/**
- * raft_ioctl_transfer() - handle RAFT_IOC_TRANSFER
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_transfer
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_transfer(struct file *file, void __user *arg)
+long raft_ioctl_transfer(const struct raft_call *call)
 {
-	struct raft_ioc_transfer t;
-	const struct raft_outcome oc = { arg, &t, sizeof(t), &t.outcome };
-	struct raft_admin *req;
+	struct raft_admin *req = raft_admin_new(RAFT_ADMIN_TRANSFER);
+	struct raft_ioc_transfer *t = call->ioc;
 	int err;
 
-	err = raft_may_admin(file);
-	if (!err)
-		err = raft_outcome_take(&oc, RAFT_TRANSFER_V2);
-	if (err)
-		return err;
-	if (t.flags)
-		return raft_args_refuse("transfer", "flags: not 0");
-	req = raft_admin_new(RAFT_ADMIN_TRANSFER);
 	if (!req)
 		return -ENOMEM;
-	err = transfer_request(file, req, &t, &oc);
+	req->target = t->target;
+	err = raft_outcome_begin(call, &t->outcome, sizeof(*t));
+	if (!err) {
+		err = raft_admin_wait(call->g->requests, req, t->timeout_ms, &t->outcome);
+		t->leader = READ_ONCE(call->g->pub.st.leader);
+		raft_args_tell(call->arg, t, sizeof(*t));
+	}
 	raft_waiter_put(&req->w);
 	return err;
 }
@@ -171,35 +124,24 @@ static bool sets_retention(const struct raft_ioc_set *set)
 	       (set->mask & RAFT_SET_RETAIN_BYTES && set->retain_bytes);
 }
 
-/**
- * raft_ioctl_set() - handle RAFT_IOC_SET
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_set
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_set(struct file *file, void __user *arg)
+long raft_ioctl_set(const struct raft_call *call)
 {
+	struct raft_admin *req = raft_admin_new(RAFT_ADMIN_SET);
+	const struct raft_ioc_set *set = call->ioc;
 	struct raft_group *g;
-	struct raft_admin *req;
 	u32 outcome;
-	int err;
+	int err = 0;
 
-	err = raft_may_admin(file);
-	if (err)
-		return err;
-	req = raft_admin_new(RAFT_ADMIN_SET);
 	if (!req)
 		return -ENOMEM;
-	err = raft_args_in(&req->set, sizeof(req->set), RAFT_SET_V2, arg);
-	if (!err && req->set.mask & RAFT_SET_KEYS)
-		err = raft_args_keys(&req->keys, "set", req->set.keys, req->set.n_keys,
-				     req->set.key_size);
+	req->set = *set;
+	if (set->mask & RAFT_SET_KEYS)
+		err = raft_args_keys(&req->keys, "set", set->keys, set->n_keys, set->key_size);
 	if (err)
 		goto put;
-	g = raft_file_group(file);
+	g = raft_file_group(call->file);
 	err = PTR_ERR_OR_ZERO(g);
-	if (!err && sets_retention(&req->set) && READ_ONCE(g->machine.known))
+	if (!err && sets_retention(set) && READ_ONCE(g->machine.known))
 		err = -ENOTEMPTY;
 	if (err)
 		goto put;

@@ -2,16 +2,8 @@
 /*
  * ioctl_compare.c - RAFT_IOC_COMPARE: a replica exchanges notes with those of the other members.
  */
-#include <linux/err.h>
-#include <linux/fs.h>
-#include <linux/slab.h>
-#include <linux/stddef.h>
-
 #include "group/raft_group.h"
 #include "raft_dev.h"
-
-/* Minimum valid size: the size in API version 7, which introduced this ioctl. */
-#define RAFT_COMPARE_V7		offsetofend(struct raft_ioc_compare, notes)
 
 #define RAFT_COMPARE_FLAGS	(RAFT_COMPARE_RESULTS | RAFT_COMPARE_STATE | \
 				 RAFT_COMPARE_HAS_DIGEST | RAFT_COMPARE_POSSIBLE)
@@ -19,42 +11,26 @@
 static_assert(RAFT_NOTE_MAX <= RAFT_MAX_INDEX);	/* the words travel in fields for indexes */
 static_assert(RAFT_NODES_MAX == RAFT_MAX_NODES);
 
-static int compare_check(const struct raft_ioc_compare *call)
+int raft_ioctl_compare_check(const void *ioc)
 {
-	if (call->flags & ~RAFT_COMPARE_FLAGS || call->verdict & ~RAFT_STATUS_VERDICTS ||
-	    call->reserved || !call->word[0] || call->uncompared > 1)
+	const struct raft_ioc_compare *c = ioc;
+
+	if (c->flags & ~RAFT_COMPARE_FLAGS || c->verdict & ~RAFT_STATUS_VERDICTS ||
+	    c->reserved || !c->word[0] || c->uncompared > 1)
 		return -EINVAL;
 	for (int i = 0; i < RAFT_NOTE_WORDS; i++)
-		if (call->word[i] > RAFT_NOTE_MAX)
+		if (c->word[i] > RAFT_NOTE_MAX)
 			return -EINVAL;
 	return 0;
 }
 
-static long compare_run(struct file *file, struct raft_ioc_compare *call, void __user *arg)
+long raft_ioctl_compare(const struct raft_call *call)
 {
-	struct raft_group *g;
-	int err;
+	struct raft_ioc_compare *c = call->ioc;
+	int err = raft_group_ended(call->g);
 
-	err = raft_args_in(call, sizeof(*call), RAFT_COMPARE_V7, arg) ?: compare_check(call);
 	if (err)
 		return err;
-	if (!(file->f_mode & FMODE_WRITE))
-		return -EBADF;
-	g = raft_file_group(file);
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	err = raft_may_apply(g) ?: raft_group_ended(g);
-	if (err)
-		return err;
-	raft_compare_exchange(g, raft_file_verdict(file), call);
-	return raft_args_out(arg, call, sizeof(*call));
-}
-
-long raft_ioctl_compare(struct file *file, void __user *arg)
-{
-	struct raft_ioc_compare *call = kmalloc(sizeof(*call), GFP_KERNEL);
-	long err = call ? compare_run(file, call, arg) : -ENOMEM;
-
-	kfree(call);
-	return err;
+	raft_compare_exchange(call->g, raft_file_verdict(call->file), c);
+	return raft_args_out(call->arg, c, sizeof(*c));
 }

@@ -2,19 +2,14 @@
 /*
  * ioctl_gate.c - RAFT_IOC_GATE: a program ties IP addresses to the leader lease.
  *
- * Checks the arguments and the caller's rights. group/gate.c does the work.
+ * Checks the arguments. group/gate.c does the work.
  */
-#include <linux/err.h>
 #include <linux/socket.h>
-#include <linux/stddef.h>
 #include <linux/string.h>
 
 #include "group/raft_group.h"
 #include "lib/address.h"
 #include "raft_dev.h"
-
-/* Minimum valid size: the size in API version 6, which introduced this ioctl. */
-#define RAFT_GATE_V6	offsetofend(struct raft_ioc_gate, addresses)
 
 static bool address_is_valid(const struct raft_ioc_address *a)
 {
@@ -25,17 +20,17 @@ static bool address_is_valid(const struct raft_ioc_address *a)
 	       !memchr_inv(a->addr + len, 0, sizeof(a->addr) - len);
 }
 
-static bool gate_is_valid(const struct raft_ioc_gate *ioc)
+int raft_ioctl_gate_check(const void *ioc)
 {
-	u32 i;
+	const struct raft_ioc_gate *gate = ioc;
 
-	if (ioc->flags || !ioc->term || !ioc->n_addresses ||
-	    ioc->n_addresses > RAFT_GATE_ADDRESSES_MAX)
-		return false;
-	for (i = 0; i < ioc->n_addresses; i++)
-		if (!address_is_valid(&ioc->addresses[i]))
-			return false;
-	return true;
+	if (gate->flags || !gate->term || !gate->n_addresses ||
+	    gate->n_addresses > RAFT_GATE_ADDRESSES_MAX)
+		return -EINVAL;
+	for (u32 i = 0; i < gate->n_addresses; i++)
+		if (!address_is_valid(&gate->addresses[i]))
+			return -EINVAL;
+	return 0;
 }
 
 static bool gates_member(const struct raft_ioc_gate *ioc, const struct raft_ioc_member *m)
@@ -69,22 +64,9 @@ static bool has_member_address(struct raft_group *g, const struct raft_ioc_gate 
 	return found;
 }
 
-long raft_ioctl_gate(struct file *file, void __user *arg)
+long raft_ioctl_gate(const struct raft_call *call)
 {
-	struct raft_ioc_gate ioc;
-	struct raft_group *g;
-	int err;
-
-	err = raft_args_in(&ioc, sizeof(ioc), RAFT_GATE_V6, arg);
-	if (err)
-		return err;
-	if (!gate_is_valid(&ioc))
-		return -EINVAL;
-	err = raft_may_admin(file);
-	if (err)
-		return err;
-	g = raft_file_group(file);
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	return has_member_address(g, &ioc) ? -EADDRINUSE : raft_gate_install(g, file, &ioc);
+	if (has_member_address(call->g, call->ioc))
+		return -EADDRINUSE;
+	return raft_gate_install(call->g, call->file, call->ioc);
 }

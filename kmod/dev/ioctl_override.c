@@ -3,7 +3,6 @@
  * ioctl_override.c - RAFT_IOC_OVERRIDE: validate address overrides and the file that stores them.
  */
 #include <linux/capability.h>
-#include <linux/err.h>
 #include <linux/file.h>
 #include <linux/string.h>
 
@@ -12,9 +11,7 @@
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
 
-#define RAFT_OVERRIDE_V7	offsetofend(struct raft_ioc_override, members)
-
-static const char *override_check(const struct raft_group *g, const struct raft_ioc_override *ioc)
+static const char *why_invalid(const struct raft_group *g, const struct raft_ioc_override *ioc)
 {
 	const struct raft_ioc_member *m;
 	const char *why;
@@ -35,33 +32,28 @@ static const char *override_check(const struct raft_group *g, const struct raft_
 	return NULL;
 }
 
-long raft_ioctl_override(struct file *file, void __user *arg)
+/* As with the log, the kernel writes the file with its own credentials. */
+int raft_ioctl_override_check(const void *ioc)
 {
-	struct raft_ioc_override ioc;
-	struct raft_group *g;
+	return capable(CAP_SYS_ADMIN) ? 0 : -EPERM;
+}
+
+long raft_ioctl_override(const struct raft_call *call)
+{
+	struct raft_ioc_override *ioc = call->ioc;
+	const char *why = why_invalid(call->g, ioc);
 	struct file *store;
-	const char *why;
 	int err;
 
-	err = raft_may_admin(file) ?: raft_args_in(&ioc, sizeof(ioc), RAFT_OVERRIDE_V7, arg);
-	if (err)
-		return err;
-	/* As with the log, the kernel writes this file with its own credentials. */
-	if (!capable(CAP_SYS_ADMIN))
-		return -EPERM;
-	g = raft_file_group(file);
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	why = override_check(g, &ioc);
 	if (why)
 		return raft_args_refuse("override", why);
-	store = fget(ioc.fd);
+	store = fget(ioc->fd);
 	if (!store)
 		return -EBADF;
 	if (raft_slot_file_unfit(store))
 		err = raft_args_refuse("override", "fd: not opened like a snapshot file");
 	else
-		err = raft_override_file_update(g, store, &ioc);
+		err = raft_override_file_update(call->g, store, ioc);
 	fput(store);
 	return err;
 }

@@ -2,17 +2,11 @@
 /*
  * ioctl_progress.c - RAFT_IOC_PROGRESS: a program waits for the local state machine.
  */
-#include <linux/err.h>
-#include <linux/fs.h>
 #include <linux/sched/signal.h>
-#include <linux/stddef.h>
 
 #include "group/raft_group.h"
 #include "lib/payload.h"
 #include "raft_dev.h"
-
-/* Minimum valid size: the size in API version 7, which introduced this ioctl. */
-#define RAFT_PROGRESS_V7	offsetofend(struct raft_ioc_progress, applied)
 
 /*
  * Search backwards from @index to @reported for the last applied command.  read() skips all other
@@ -33,29 +27,28 @@ static u64 last_record(struct file *file, u64 index, u64 reported)
 	return index;
 }
 
-long raft_ioctl_progress(struct file *file, void __user *arg)
+int raft_ioctl_progress_check(const void *ioc)
 {
-	struct raft_ioc_progress ioc;
-	struct raft_results *rs;
-	struct raft_group *g;
-	int err;
+	const struct raft_ioc_progress *p = ioc;
 
-	err = raft_args_in(&ioc, sizeof(ioc), RAFT_PROGRESS_V7, arg);
-	if (err)
-		return err;
-	if (ioc.flags || ioc.reserved)
-		return -EINVAL;
-	g = raft_file_group(file);
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	if (ioc.index > raft_group_applied(g))
+	return p->flags || p->reserved ? -EINVAL : 0;
+}
+
+long raft_ioctl_progress(const struct raft_call *call)
+{
+	struct raft_ioc_progress *p = call->ioc;
+	struct raft_group *g = call->g;
+	struct raft_results *rs;
+	u64 last;
+
+	if (p->index > raft_group_applied(g))
 		return -EINVAL;
 	if (!READ_ONCE(g->machine.known) || READ_ONCE(g->pub.st.flags) & RAFT_MEMBER_WITNESS)
 		return -ENODATA;
 	rs = &g->requests->results;
-	if (!raft_result_wait_applied(rs, last_record(file, ioc.index, raft_result_applied(rs)),
-				      raft_waiter_time(g->requests, ioc.timeout_ms)))
+	last = last_record(call->file, p->index, raft_result_applied(rs));
+	if (!raft_result_wait_applied(rs, last, raft_waiter_time(g->requests, p->timeout_ms)))
 		return raft_group_ended(g) ?: -ETIMEDOUT;
-	ioc.applied = max(ioc.index, raft_result_applied(rs));
-	return raft_args_out(arg, &ioc, sizeof(ioc));
+	p->applied = max(p->index, raft_result_applied(rs));
+	return raft_args_out(call->arg, p, sizeof(*p));
 }

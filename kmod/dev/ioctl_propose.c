@@ -26,13 +26,8 @@
 static_assert(RAFT_SESSIONS_MAX == RAFT_MAX_CLIENTS);
 
 /* Minimum valid sizes.  Each is the structure's size in the API version that its name ends with. */
-#define RAFT_PROPOSE_V1		offsetofend(struct raft_ioc_propose, serial)
 #define RAFT_PROPOSE_V2		offsetofend(struct raft_ioc_propose, result_state)
-#define RAFT_SESSION_V2		offsetofend(struct raft_ioc_session, client)
-#define RAFT_APPLIED_V2		offsetofend(struct raft_ioc_applied, reserved)
-#define RAFT_BATCH_V4		offsetofend(struct raft_ioc_propose_batch, reserved)
 #define RAFT_COMMAND_V4		offsetofend(struct raft_ioc_command, reserved2)
-#define RAFT_CANCEL_V6		offsetofend(struct raft_ioc_cancel, reserved)
 
 static bool session_valid(u64 client, u64 client_serial)
 {
@@ -53,6 +48,15 @@ static bool propose_valid(const struct raft_ioc_propose *p)
 	if (!result && (p->result || p->result_len))
 		return false;
 	return session_valid(p->client, p->client_serial) && p->len;
+}
+
+int raft_ioctl_propose_check(const void *ioc)
+{
+	const struct raft_ioc_propose *p = ioc;
+
+	if (!propose_valid(p))
+		return -EINVAL;
+	return p->len > RAFT_COMMAND_MAX ? -EMSGSIZE : 0;
 }
 
 /* Fill a new payload from user space.  Returns 0, -ENOMEM if @payload is NULL, or -EFAULT. */
@@ -122,58 +126,43 @@ static bool is_witness(const struct raft_group *g)
 	return READ_ONCE(g->pub.st.flags) & RAFT_MEMBER_WITNESS;
 }
 
-/**
- * raft_ioctl_propose() - handle RAFT_IOC_PROPOSE
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_propose
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_propose(struct file *file, void __user *arg)
+long raft_ioctl_propose(const struct raft_call *call)
 {
 	struct raft_command c = {};
-	struct raft_proposing in = raft_file_proposing(file, &c, 1);
-	struct raft_ioc_propose p;
-	struct raft_group *g;
+	struct raft_proposing in = raft_file_proposing(call->file, &c, 1);
+	struct raft_group *g = raft_file_group(call->file);
+	struct raft_ioc_propose *p = call->ioc;
 	int err;
 
-	if (!(file->f_mode & FMODE_WRITE))
-		return -EBADF;
-	err = raft_args_in(&p, sizeof(p), RAFT_PROPOSE_V1, arg);
-	if (err)
-		return err;
-	if (!propose_valid(&p))
-		return -EINVAL;
-	if (p.len > RAFT_COMMAND_MAX)
-		return -EMSGSIZE;
-	g = raft_file_group(file);
-	in.flags |= p.flags;
+	in.flags |= p->flags;
 	err = PTR_ERR_OR_ZERO(g) ?:
-	      raft_propose_begin(g->requests, &in, raft_payload_footprint(p.len), p.timeout_ms);
+	      raft_propose_begin(g->requests, &in, raft_payload_footprint(p->len), p->timeout_ms);
 	if (err)
-		return propose_before(&p, arg) ?: err;
-	c.payload = raft_payload_alloc(p.len, GFP_KERNEL);
-	err = payload_fill(c.payload, p.data) ?: propose_before(&p, arg);
+		return propose_before(p, call->arg) ?: err;
+	c.payload = raft_payload_alloc(p->len, GFP_KERNEL);
+	err = payload_fill(c.payload, p->data) ?: propose_before(p, call->arg);
 	if (err)
 		goto end;
 	/* A witness has no state machine that could give a result. */
-	if (p.flags & RAFT_PROPOSE_RESULT && is_witness(g)) {
+	if (p->flags & RAFT_PROPOSE_RESULT && is_witness(g)) {
 		err = -EOPNOTSUPP;
 		goto end;
 	}
-	c.client = p.client;
-	c.client_serial = p.client_serial;
+	c.client = p->client;
+	c.client_serial = p->client_serial;
 	err = raft_propose_wait(g->requests, &in);
-	raft_file_note_boot(file, in.boot);
-	propose_after(&p, arg, &in);
+	raft_file_note_boot(call->file, in.boot);
+	propose_after(p, call->arg, &in);
 	raft_payload_put(in.result);
 end:
 	raft_propose_end(g->requests, &in);
 	return err;
 }
 
-static int batch_valid(const struct raft_ioc_propose_batch *b)
+int raft_ioctl_batch_check(const void *ioc)
 {
+	const struct raft_ioc_propose_batch *b = ioc;
+
 	if (b->flags & ~(RAFT_PROPOSE_NONBLOCK | RAFT_PROPOSE_NOWAIT) ||
 	    b->reserved || !b->n_commands || b->n_commands > RAFT_BATCH_MAX ||
 	    b->command_size < RAFT_COMMAND_V4)
@@ -303,99 +292,66 @@ end:
 	return err;
 }
 
-/**
- * raft_ioctl_batch() - handle RAFT_IOC_PROPOSE_BATCH
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_propose_batch
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_batch(struct file *file, void __user *arg)
+long raft_ioctl_batch(const struct raft_call *call)
 {
-	struct raft_ioc_propose_batch b;
+	const struct raft_ioc_propose_batch *b = call->ioc;
 	struct raft_command *c;
 	int err;
 
-	if (!(file->f_mode & FMODE_WRITE))
-		return -EBADF;
-	err = raft_args_in(&b, sizeof(b), RAFT_BATCH_V4, arg);
-	if (!err)
-		err = batch_valid(&b);
-	if (err)
-		return err;
 	/* One allocation holds the commands, followed by an array of struct command_source. */
-	c = kcalloc(b.n_commands, sizeof(*c) + sizeof(struct command_source), GFP_KERNEL_ACCOUNT);
+	c = kcalloc(b->n_commands, sizeof(*c) + sizeof(struct command_source), GFP_KERNEL_ACCOUNT);
 	if (!c)
-		return batch_refuse(&b, -ENOMEM);
-	err = batch_propose(file, &b, c, (struct command_source *)(c + b.n_commands));
+		return batch_refuse(b, -ENOMEM);
+	err = batch_propose(call->file, b, c, (struct command_source *)(c + b->n_commands));
 	kfree(c);
 	return err;
 }
 
-/**
- * raft_ioctl_cancel() - handle RAFT_IOC_CANCEL
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_cancel
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_cancel(struct file *file, void __user *arg)
+int raft_ioctl_cancel_check(const void *ioc)
 {
-	struct raft_ioc_cancel c;
-	struct raft_group *g;
-	int err;
+	const struct raft_ioc_cancel *c = ioc;
 
-	err = raft_args_in(&c, sizeof(c), RAFT_CANCEL_V6, arg);
-	if (err)
-		return err;
-	if (c.flags || c.reserved)
-		return -EINVAL;
-	g = raft_file_group(file);
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	c.count = raft_async_write_cancel(g->requests, file, NULL);
-	return raft_args_out(arg, &c, sizeof(c));
+	return c->flags || c->reserved ? -EINVAL : 0;
 }
 
-/**
- * raft_ioctl_session() - handle RAFT_IOC_SESSION
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_session
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_session(struct file *file, void __user *arg)
+long raft_ioctl_cancel(const struct raft_call *call)
+{
+	struct raft_ioc_cancel *c = call->ioc;
+
+	c->count = raft_async_write_cancel(call->g->requests, call->file, NULL);
+	return raft_args_out(call->arg, c, sizeof(*c));
+}
+
+int raft_ioctl_session_check(const void *ioc)
+{
+	const struct raft_ioc_session *s = ioc;
+
+	return s->flags || s->reserved ? -EINVAL : 0;
+}
+
+long raft_ioctl_session(const struct raft_call *call)
 {
 	struct raft_command c = {};
-	struct raft_proposing in = raft_file_proposing(file, &c, 1);
-	struct raft_ioc_session s;
-	struct raft_group *g;
+	struct raft_proposing in = raft_file_proposing(call->file, &c, 1);
+	struct raft_ioc_session *s = call->ioc;
 	int err;
 
-	if (!(file->f_mode & FMODE_WRITE))
-		return -EBADF;
-	err = raft_args_in(&s, sizeof(s), RAFT_SESSION_V2, arg);
-	if (err)
-		return err;
-	if (s.flags || s.reserved)
-		return -EINVAL;
-	g = raft_file_group(file);
-	if (IS_ERR(g))
-		return PTR_ERR(g);
-	s.client = 0;
-	err = raft_args_out(arg, &s, sizeof(s));
+	s->client = 0;
+	err = raft_args_out(call->arg, s, sizeof(*s));
 	if (err)
 		return err;
 	/* Opening a session needs no payload, and so no reservation. */
-	in.left = raft_waiter_time(g->requests, s.timeout_ms);
-	err = raft_propose_wait(g->requests, &in);
-	s.client = c.index;
-	raft_args_tell(arg, &s, sizeof(s));
+	in.left = raft_waiter_time(call->g->requests, s->timeout_ms);
+	err = raft_propose_wait(call->g->requests, &in);
+	s->client = c.index;
+	raft_args_tell(call->arg, s, sizeof(*s));
 	return err;
 }
 
-static int applied_check(const struct raft_ioc_applied *a)
+int raft_ioctl_applied_check(const void *ioc)
 {
+	const struct raft_ioc_applied *a = ioc;
+
 	if (a->flags & ~RAFT_APPLIED_RESULT || a->reserved || !a->index)
 		return -EINVAL;
 	if (!(a->flags & RAFT_APPLIED_RESULT))
@@ -448,40 +404,22 @@ static int applied_give(struct file *file, struct raft_group *g, u64 index, u64 
 				result);
 }
 
-/**
- * raft_ioctl_applied() - handle RAFT_IOC_APPLIED
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_applied
- *
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_applied(struct file *file, void __user *arg)
+long raft_ioctl_applied(const struct raft_call *call)
 {
+	const struct raft_ioc_applied *a = call->ioc;
 	struct raft_payload *result = NULL;
-	struct raft_ioc_applied a;
 	struct raft_group *g;
-	int err;
+	int err = 0;
 
-	if (!(file->f_mode & FMODE_WRITE))
-		return -EBADF;
-	err = raft_args_in(&a, sizeof(a), RAFT_APPLIED_V2, arg);
-	if (err)
-		return err;
-	err = applied_check(&a);
-	if (err)
-		return err;
-	if (a.flags & RAFT_APPLIED_RESULT) {
-		result = raft_payload_alloc(a.result_len, GFP_KERNEL);
-		err = payload_fill(result, a.result);
+	if (a->flags & RAFT_APPLIED_RESULT) {
+		result = raft_payload_alloc(a->result_len, GFP_KERNEL);
+		err = payload_fill(result, a->result);
 	}
-	g = err ? ERR_PTR(err) : raft_file_group(file);
-	err = PTR_ERR_OR_ZERO(g);
+	g = err ? ERR_PTR(err) : raft_file_group(call->file);
+	err = PTR_ERR_OR_ZERO(g) ?: raft_may_apply(g) ?:
+	      applied_give(call->file, g, a->index, a->client, result);
 	if (!err)
-		err = raft_may_apply(g);
-	if (!err)
-		err = applied_give(file, g, a.index, a.client, result);
-	if (!err)
-		raft_file_note_applied(file, a.index);
+		raft_file_note_applied(call->file, a->index);
 	raft_payload_put(result);
 	return err;
 }

@@ -4,7 +4,7 @@
  *
  * The parameters include the members, the local address, the keys and the files.  lib/settings.c
  * validates the field values.  This file does the checks that depend on the environment: user
- * memory, the caller's files and privileges, and the addresses in the network namespace.
+ * memory, the caller's files, and the addresses in the network namespace.
  *
  * Runs in process context and may sleep.  A refused call leaves nothing behind.
  */
@@ -30,8 +30,7 @@
 #include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
 
-/* Minimum valid sizes: the sizes in API version 1. */
-#define RAFT_START_V1	offsetofend(struct raft_ioc_start, reserved)
+/* Minimum valid size: the size in API version 1. */
 #define RAFT_MEMBER_V1	offsetofend(struct raft_ioc_member, addr)
 
 static int start_refuse(const char *why)
@@ -159,15 +158,11 @@ static void start_load_ipv6(struct net *net)
 }
 
 /* Copy in and validate all parameters.  The caller must release files and keys, even on error. */
-static int start_prepare(struct net *net, struct raft_group_params *p,
-			 void __user *arg)
+static int start_prepare(struct net *net, struct raft_group_params *p)
 {
 	const char *why;
 	int err;
 
-	err = raft_args_in(&p->ioc, sizeof(p->ioc), RAFT_START_V1, arg);
-	if (err)
-		return err == -EINVAL ? start_refuse("size: too small") : err;
 	why = raft_settings_check_start(&p->ioc);
 	if (why)
 		return start_refuse(why);
@@ -187,26 +182,17 @@ static int start_prepare(struct net *net, struct raft_group_params *p,
 	return err ?: start_get_snapshots(p);
 }
 
-/**
- * raft_ioctl_start() - handle RAFT_IOC_START
- * @file: an open /dev/raft
- * @arg: user pointer to a struct raft_ioc_start
- *
- * Context: process.  Sleeps until the log is recovered.
- * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
- */
-long raft_ioctl_start(struct file *file, void __user *arg)
+/* Sleeps until the log is recovered. */
+long raft_ioctl_start(const struct raft_call *call)
 {
+	struct raft_group_params *p = kzalloc(sizeof(*p), GFP_KERNEL);
 	struct net *net = current->nsproxy->net_ns;
-	struct raft_group_params *p;
 	int err;
 
-	if (!raft_may_start(file, net))
-		return -EPERM;
-	p = kzalloc(sizeof(*p), GFP_KERNEL);
 	if (!p)
 		return -ENOMEM;
-	err = start_prepare(net, p, arg);
+	memcpy(&p->ioc, call->ioc, sizeof(p->ioc));
+	err = start_prepare(net, p);
 	if (!err) {
 		start_load_ipv6(net);
 		err = raft_netns_start(net, p);

@@ -70,17 +70,17 @@ loff_t raft_file_seek(struct file *file, u64 to);
 void raft_file_show(struct seq_file *m, struct file *file);
 
 /**
- * struct raft_outcome - the arguments of an ioctl that reports a RAFT_OUTCOME_* value
- * @arg: the structure in user space
- * @ioc: the kernel's copy of the structure
- * @size: size of @ioc
- * @outcome: points to the outcome field in @ioc.  That field and all later fields are outputs
+ * struct raft_call - an ioctl that has passed the checks which the table in ioctl.c declares
+ * @file: an open /dev/raft
+ * @arg: the argument in user space
+ * @ioc: the kernel's copy of the argument, a struct raft_ioc_*
+ * @g: the group of @file, if the table asks for it
  */
-struct raft_outcome {
+struct raft_call {
+	struct file *file;
 	void __user *arg;
 	void *ioc;
-	size_t size;
-	u32 *outcome;
+	struct raft_group *g;
 };
 
 /* args.c: ioctl arguments and permission checks */
@@ -90,9 +90,7 @@ void raft_args_tell(void __user *arg, const void *src, size_t size);
 int raft_args_refuse(const char *what, const char *why);
 int raft_args_keys(struct raft_keys **keys, const char *what, u64 from, u32 n,
 		   u32 size);
-int raft_outcome_take(const struct raft_outcome *oc, size_t min);
-struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
-				      struct file *file);
+int raft_outcome_begin(const struct raft_call *call, u32 *outcome, size_t size);
 bool raft_is_group_device(const struct file *file);
 bool raft_may_start(const struct file *file, const struct net *net);
 int raft_may_admin(const struct file *file);
@@ -102,28 +100,50 @@ int raft_may_apply(const struct raft_group *g);
 void raft_status_conditions(struct raft_ioc_status *s, struct raft_group *g,
 			    const struct raft_published *pub);
 
-/* ioctl.c and ioctl_*.c: the dispatcher and the handlers */
+/* ioctl.c and ioctl_*.c: the dispatcher, and the check and the handler of each ioctl */
 long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg);
-long raft_ioctl_start(struct file *file, void __user *arg);
-long raft_ioctl_status(struct file *file, void __user *arg);
-long raft_ioctl_members(struct file *file, void __user *arg);
-long raft_ioctl_override(struct file *file, void __user *arg);
-long raft_ioctl_transfer(struct file *file, void __user *arg);
-long raft_ioctl_set(struct file *file, void __user *arg);
-long raft_ioctl_fence(struct file *file, void __user *arg);
-long raft_ioctl_fit(struct file *file, void __user *arg);
-long raft_ioctl_disks(struct file *file, void __user *arg);
-long raft_ioctl_compare(struct file *file, void __user *arg);
-long raft_ioctl_gate(struct file *file, void __user *arg);
-long raft_ioctl_join(struct file *file, void __user *arg);
-long raft_ioctl_propose(struct file *file, void __user *arg);
-long raft_ioctl_batch(struct file *file, void __user *arg);
-long raft_ioctl_session(struct file *file, void __user *arg);
-long raft_ioctl_cancel(struct file *file, void __user *arg);
-long raft_ioctl_applied(struct file *file, void __user *arg);
-long raft_ioctl_progress(struct file *file, void __user *arg);
-long raft_ioctl_snapshot(struct file *file, void __user *arg);
-long raft_ioctl_snapshot_open(struct file *file, void __user *arg);
+int raft_ioctl_wait_check(const void *ioc);
+long raft_ioctl_wait(const struct raft_call *call);
+int raft_ioctl_read_check(const void *ioc);
+long raft_ioctl_read(const struct raft_call *call);
+long raft_ioctl_start(const struct raft_call *call);
+int raft_ioctl_status_check(const void *ioc);
+long raft_ioctl_status(const struct raft_call *call);
+int raft_ioctl_members_check(const void *ioc);
+long raft_ioctl_members(const struct raft_call *call);
+int raft_ioctl_override_check(const void *ioc);
+long raft_ioctl_override(const struct raft_call *call);
+int raft_ioctl_transfer_check(const void *ioc);
+long raft_ioctl_transfer(const struct raft_call *call);
+long raft_ioctl_set(const struct raft_call *call);
+int raft_ioctl_fence_check(const void *ioc);
+long raft_ioctl_fence(const struct raft_call *call);
+int raft_ioctl_fit_check(const void *ioc);
+long raft_ioctl_fit(const struct raft_call *call);
+int raft_ioctl_disks_check(const void *ioc);
+long raft_ioctl_disks(const struct raft_call *call);
+int raft_ioctl_compare_check(const void *ioc);
+long raft_ioctl_compare(const struct raft_call *call);
+int raft_ioctl_gate_check(const void *ioc);
+long raft_ioctl_gate(const struct raft_call *call);
+int raft_ioctl_join_check(const void *ioc);
+long raft_ioctl_join(const struct raft_call *call);
+int raft_ioctl_propose_check(const void *ioc);
+long raft_ioctl_propose(const struct raft_call *call);
+int raft_ioctl_batch_check(const void *ioc);
+long raft_ioctl_batch(const struct raft_call *call);
+int raft_ioctl_session_check(const void *ioc);
+long raft_ioctl_session(const struct raft_call *call);
+int raft_ioctl_cancel_check(const void *ioc);
+long raft_ioctl_cancel(const struct raft_call *call);
+int raft_ioctl_applied_check(const void *ioc);
+long raft_ioctl_applied(const struct raft_call *call);
+int raft_ioctl_progress_check(const void *ioc);
+long raft_ioctl_progress(const struct raft_call *call);
+int raft_ioctl_snapshot_check(const void *ioc);
+long raft_ioctl_snapshot(const struct raft_call *call);
+int raft_ioctl_snapshot_open_check(const void *ioc);
+long raft_ioctl_snapshot_open(const struct raft_call *call);
 
 /**
  * struct raft_sysfs_peers - /sys/class/raft/<group>/peers/
