@@ -2,7 +2,7 @@
 # Upgrades the hosts of the inventory group "raft" one at a time, and REBOOTS each to load the new module:
 #
 #   ansible-playbook -i HOSTS upgrade.yml \
-#     -e '{"raft_install": "apt-get install -y --only-upgrade /root/deb/*_0.13*.deb"}'
+#     -e '{"raft_install": "apt-get install -y --only-upgrade /root/deb/*_0.14*.deb"}'
 #
 # Name the new version in that command, because apt would otherwise prefer older packages in the folder.
 # First read the notes for your version, copy the packages to each host, and take a backup.

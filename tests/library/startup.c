@@ -142,10 +142,6 @@ static void the_kernel_learns_the_release(void)
 	machine.release = UINT32_MAX;
 	start_beside_two();
 	CHECK(told.release == UINT32_MAX);
-	/* Such a module would refuse the whole call. */
-	nodes[1].r->lacks_release = true;
-	rounds(1);
-	CHECK(!told.release && !told.uncompared);
 }
 
 static void too_large_a_release_is_refused(void)

@@ -9,12 +9,12 @@ cd "$(dirname "$0")/../.."
 top=$PWD old=$(tests/released/cached.sh "${1:?which version?}" library)
 make -s library
 mkdir -p "build/released/$1"
-# The static library, because these tests also call internal functions of the group in memory.
-cc -pthread -o "build/released/$1/raftko_test" "$old/raftko_test.o" build/libraftko.a
+# The linker drops the tests that are not run, with their calls of private functions.
+cc -pthread -Wl,--gc-sections -o "build/released/$1/raftko_test" "$old/raftko_test.o" -Lbuild -lraftko
 
 cd "$old"
-tap_include "its C tests, not recompiled" "$top/build/released/$1/raftko_test"
 export LD_LIBRARY_PATH=$top/build PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=python:examples
+tap_include "its C tests, not recompiled" tap_at_least 20 "$top/build/released/$1/raftko_test"
 tap_include "its Python package" tests/library/python_test.py
 PYTHONPATH=$top/tools/libraftko/python:examples
 tap_include "its Python tests" tests/library/python_test.py

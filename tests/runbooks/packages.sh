@@ -8,8 +8,8 @@ t_upgrade_check() {
 	machines 1
 	at 1 'raftctl create demo --log-size 1M --force >/dev/null'
 	upgrade_check
-	install -D /dev/stdin "$TMP/old/raftctl" <<<$'#!/bin/sh\necho "raftctl 0.11+20270105.120000.gaa3aa06e, interface version 7"'
-	fails_with 'From 0.11 or earlier' upgrade_check "PATH=$TMP/old:\$PATH"
+	install -D /dev/stdin "$TMP/old/raftctl" <<<$'#!/bin/sh\necho "raftctl 0.12+20270106.120000.ge3ac3275, interface version 7"'
+	fails_with 'From 0.12 or earlier' upgrade_check "PATH=$TMP/old:\$PATH"
 	at 1 'systemctl stop raft.target; raftctl down --all'
 	upgrade_check "PATH=$TMP/old:\$PATH"
 }
@@ -42,7 +42,7 @@ t_upgrade_apt() {
 	done 3<"$TMP/commands"
 
 	command=$(grep -oP '# \Kapt install .*' "$TOP/Documentation/releases.rst")
-	old=$(grep -oP '\*_\K[0-9.]+' <<<"$command")+20270101.120000.ge3ac3275
+	old=$(grep -oP '\*_\K[0-9.]+' <<<"$command")+20270101.120000.g9cf9ced9
 	package "$old" "$TMP/deb"
 	apt_upgrade
 	is "$(dpkg-query --root="$root" -W -f '${Version}')" "$old" "the version after $command"

@@ -13,7 +13,7 @@ is "$rc" 0 "the configuration in raft.conf(5)"
 
 # Extract the raftctl commands from the indented examples, without comments or shell syntax. Skip
 # lead, create, join and restore, which would change this machine: tests in guests run those.
-# tests/runbooks executes the runbooks, and the commands for Ansible. "raftctl 0.12" is output.
+# tests/runbooks executes the runbooks, and the commands for Ansible. "raftctl 0.14" is output.
 mapfile -t pages < <(find "$top/Documentation" -name '*.rst' ! -path '*/Documentation/runbooks/*')
 # shellcheck disable=SC2016 # the documents say $(
 sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "${pages[@]}" | grep -E '^ {3,}' |

@@ -12,14 +12,14 @@ is_skipping() {
 	{
 		raftctl --version | sed -n '1s/^raftctl //p'
 		cat /sys/module/raft/version
-	} 2>/dev/null | grep -qE '^0\.([0-9]|1[01])([^0-9]|$)'
+	} 2>/dev/null | grep -qE '^0\.([0-9]|1[0-2])([^0-9]|$)'
 }
 
 case ${1:-} in
 upgrade | [2-9])
 	if is_skipping; then
-		echo 'A group runs with a version before 0.12, which cannot share a group with this version.' >&2
-		echo 'Follow the section "From 0.11 or earlier" of the release notes. Nothing was stopped or changed.' >&2
+		echo 'A group runs with a version before 0.13, which cannot share a group with this version.' >&2
+		echo 'Follow the section "From 0.12 or earlier" of the release notes. Nothing was stopped or changed.' >&2
 		exit 1
 	fi
 	;;

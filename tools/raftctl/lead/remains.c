@@ -52,7 +52,6 @@ void lead_remains_report(const struct lead_node *node)
 
 	lead_cgroup_report_survivors(node);
 	lead_disks_read(node, &own);
-	/* The module of 0.12 refuses this.  The leader then waits only while the keeper runs. */
 	raft_ioc_disks(node->fd, &own);
 }
 

@@ -18,8 +18,7 @@ static const char has_later_entries[] = "a backup with later entries";
 /*
  * Return why the file at @path may have data that the @new backup lacks, or NULL. Comparing group
  * ids is not enough, because a recreated group can have its old id. Such a group has another
- * @history (its creation date). With a module that lacks that field, only a lower last index
- * reveals the new group.  Sets @info to the file's header, or to zeros if it is no backup.
+ * @history (its creation date). Sets @info to the file's header, or to zeros if it is no backup.
  */
 static const char *reason_to_keep(const char *path, const struct backup_info *new,
 				  struct backup_info *info)

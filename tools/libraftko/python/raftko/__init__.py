@@ -16,7 +16,7 @@ from ._testing import TestGroup, TestNode
 from ._types import Command, Machine, Member, NoResult, NotDone, Position, Status, Unknown
 
 # The version number of all of raft.ko: tools/dist/version.sh reads this line.
-__version__ = "0.13"
+__version__ = "0.14"
 
 __all__ = ["BlockingNode", "BlockingSession", "Command", "Machine", "Member", "NoResult", "Node",
            "NotDone", "Position", "Session", "Status", "TestGroup", "TestNode", "Unknown", "run"]
