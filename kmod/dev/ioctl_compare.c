@@ -2,6 +2,8 @@
 /*
  * ioctl_compare.c - RAFT_IOC_COMPARE: a replica exchanges notes with those of the other members.
  */
+#include <linux/string.h>
+
 #include "group/raft_group.h"
 #include "raft_dev.h"
 
@@ -15,6 +17,9 @@ int raft_ioctl_compare_check(const void *ioc)
 {
 	const struct raft_ioc_compare *c = ioc;
 
+	if (c->flags == RAFT_COMPARE_COUNT_STOP)
+		return memchr_inv(&c->verdict, 0, sizeof(*c) - offsetof(typeof(*c), verdict)) ?
+		       -EINVAL : 0;
 	if (c->flags & ~RAFT_COMPARE_FLAGS || c->verdict & ~RAFT_STATUS_VERDICTS ||
 	    c->reserved || !c->word[0] || c->uncompared > 1)
 		return -EINVAL;
@@ -31,6 +36,10 @@ long raft_ioctl_compare(const struct raft_call *call)
 
 	if (err)
 		return err;
+	if (c->flags == RAFT_COMPARE_COUNT_STOP) {
+		raft_compare_count_stop(call->g);
+		return 0;
+	}
 	raft_compare_exchange(call->g, raft_file_verdict(call->file), c);
 	return raft_args_out(call->arg, c, sizeof(*c));
 }

@@ -40,7 +40,7 @@ struct raft_verdict {
  * @flags: RAFT_COMPARE_* of that call
  * @results_at: when the results were last compared with a majority, or 0
  * @state_at: the same for the state
- * @stops: how often a replica has been outvoted
+ * @stops: how often a replica has been outvoted, or has reported its stop
  * @left_outvoted: an outvoted replica has ended, and no other has taken its place yet
  */
 struct raft_comparison {
@@ -56,6 +56,7 @@ struct raft_comparison {
 
 void raft_compare_exchange(struct raft_group *g, struct raft_verdict *v,
 			   struct raft_ioc_compare *call);
+void raft_compare_count_stop(struct raft_group *g);
 void raft_compare_withdraw(struct raft_group *g, struct raft_verdict *v);
 void raft_compare_note_fit(struct raft_group *g, const struct raft_verdict *v);
 u32 raft_compare_release(struct raft_group *g, u32 node);

@@ -108,7 +108,12 @@ static int compare(int dev, struct raft_ioc_compare c)
 
 static void compare_cases(int dev, int read_only)
 {
-	COMPARE(dev, -EINVAL, "with an unknown flag", .word = { 1 }, .flags = 0x10);
+	COMPARE(dev, -EINVAL, "with an unknown flag", .word = { 1 }, .flags = 0x20);
+	COMPARE(dev, -EINVAL, "of a stop with a note", .word = { 1 },
+		.flags = RAFT_COMPARE_COUNT_STOP);
+	COMPARE(dev, -EINVAL, "of a stop with another flag", .word = { 1 },
+		.flags = RAFT_COMPARE_COUNT_STOP | RAFT_COMPARE_STATE);
+	COMPARE(read_only, -EBADF, "of a stop, read-only", .flags = RAFT_COMPARE_COUNT_STOP);
 	COMPARE(dev, -EINVAL, "with another status", .word = { 1 }, .verdict = RAFT_STATUS_FULL);
 	COMPARE(dev, -EINVAL, "with a reserved field", .word = { 1 }, .reserved = 1);
 	COMPARE(dev, -EINVAL, "with a first word of 0", .word = { 0, 1 });
@@ -116,6 +121,18 @@ static void compare_cases(int dev, int read_only)
 	COMPARE(dev, -EINVAL, "with uncompared above 1", .word = { 1 }, .uncompared = 2);
 	COMPARE(read_only, -EBADF, "on a file for reading", .word = { 1 });
 	COMPARE(dev, 0, "with the largest word", .word = { RAFT_NOTE_MAX });
+}
+
+static void stop_cases(int dev)
+{
+	struct raft_ioc_status st = { .size = sizeof(st) };
+
+	COMPARE(dev, 0, "with a verdict", .word = { 1 }, .verdict = RAFT_STATUS_DRIFTED);
+	COMPARE(dev, 0, "of a stop", .flags = RAFT_COMPARE_COUNT_STOP);
+	expect(do_ioctl(dev, RAFT_IOC_STATUS, &st), 0, "STATUS after a stop");
+	expect(st.outvoted_stops, 1, "a stop is counted");
+	expect(st.state & RAFT_STATUS_VERDICTS, RAFT_STATUS_DRIFTED, "a stop keeps the verdict");
+	COMPARE(dev, 0, "without a verdict", .word = { 1 });
 }
 
 void test_session(void)
@@ -129,6 +146,7 @@ void test_session(void)
 
 	propose_cases(dev);
 	compare_cases(dev, ro);
+	stop_cases(dev);
 	expect(do_ioctl(ro, RAFT_IOC_SESSION, &s), -EBADF,
 	       "SESSION on a file opened for reading");
 	s.flags = 1;
