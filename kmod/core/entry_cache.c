@@ -144,7 +144,7 @@ void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last)
 	r->up->flags |= RAFT_UP_FETCH;
 	r->up->fetch.id = ++fetch->id;
 	r->up->fetch.first = first;
-	r->up->fetch.stream = fetch->turn;
+	r->up->fetch.stream = fetch->slot;
 	r->up->fetch.n = fetch->n_asked;
 	r->up->fetch.bytes = r->cfg.max_batch_bytes;
 }

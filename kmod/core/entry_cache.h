@@ -15,7 +15,7 @@ struct raft_fetch_state {
 	u32 n_asked;		/* Number of entries requested. */
 	u64 retry_at;		/* Earliest time of the next fetch after a failure. */
 	u64 failing_since;	/* When the current series of failures began, or 0. */
-	u32 turn;		/* The latest fetch served raft.peers[@turn]. Peers take turns. */
+	u32 slot;		/* The latest fetch served raft.peers[@slot], in round robin. */
 	u64 first;		/* Index of the first entry in @mem. */
 	u32 n;			/* Number of entries in @mem. */
 	bool to_apply;		/* They are for this node, and last until the next step. */

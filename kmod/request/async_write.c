@@ -3,7 +3,7 @@
  * async_write.c - writes from io_uring, for which no thread waits.
  *
  * Writes wait in one queue per group, and the owner thread proposes from its head whenever the core
- * has room and it is this queue's turn (turn.c).  Writes therefore reach the log in the order of
+ * has room and this queue is next (share.c).  Writes therefore reach the log in the order of
  * submission.  A write has no session, so it has succeeded once its serial is published as applied.
  * The errors are those of write(2).
  */
@@ -256,7 +256,7 @@ static bool first_is_due(struct raft_requests *rq)
 	struct async_write *w = first_of(&aw->queued);
 	bool ready = w && may_propose(rq, w, 0, 0);
 	bool due = ready && !(aw->blocked && aw->room_seq == rq->room_seq) &&
-		   (!raft_turn_is_contended(rq) || raft_turn_is_of(rq, RAFT_QUEUE_ASYNC));
+		   (!raft_share_is_contended(rq) || raft_share_is_next(rq, RAFT_QUEUE_ASYNC));
 
 	/* A waiting write stays marked until it is proposed, so that it is not overtaken. */
 	WRITE_ONCE(aw->waiting, ready && (!due || aw->waiting));
@@ -266,10 +266,10 @@ static bool first_is_due(struct raft_requests *rq)
 /* Return how many of the first @n @entries fit into the room that is neither used nor reserved. */
 static u32 count_fitting(const struct raft_requests *rq, const struct raft_entry *entries, u32 n)
 {
-	struct raft_room used = raft_turn_used(rq);
+	struct raft_room used = raft_share_used(rq);
 	u32 i = 0;
 
-	while (i < n && raft_turn_fit(rq, &used, (struct raft_room) { 1, entries[i].len }))
+	while (i < n && raft_share_fit(rq, &used, (struct raft_room) { 1, entries[i].len }))
 		i++;
 	return i;
 }
@@ -305,7 +305,7 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 	spin_unlock(&aw->lock);
 	if (!n)
 		return false;
-	fitting = raft_turn_is_contended(rq) ? count_fitting(rq, entries, n) : n;
+	fitting = raft_share_is_contended(rq) ? count_fitting(rq, entries, n) : n;
 	aw->n_proposed = fitting ?: 1;
 	aw->room_seq = rq->room_seq;
 	*ev = (struct raft_event) {
@@ -343,8 +343,8 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 		aw->accepted_bytes += w->payload->len;
 		list_move_tail(&w->node, &aw->accepted);
 	}
-	if (raft_turn_is_contended(rq))
-		raft_turn_charge(rq, RAFT_QUEUE_ASYNC,
+	if (raft_share_is_contended(rq))
+		raft_share_charge(rq, RAFT_QUEUE_ASYNC,
 				 (struct raft_room) { i, aw->accepted_bytes - before });
 	/* With entries in flight, the log's free space is underestimated, so retry on -ENOSPC. */
 	aw->blocked = up->refused == -EAGAIN || (up->refused == -ENOSPC && aw->n_accepted);

@@ -34,7 +34,7 @@ struct raft_update;
  * @n_proposed: number of writes at the head of @queued that the current step proposes
  * @room_seq: value of raft_requests.room_seq before the last step
  * @blocked: the last step had no room, so wait until raft_requests.room_seq changes
- * @waiting: the head of @queued is waiting for room or for its turn; read by any thread
+ * @waiting: the head of @queued is waiting for room or for other queues; read by any thread
  * @deadline: time of the next write timeout or submitter check, ktime ns, or U64_MAX
  *
  * Any process may append to @queued.  While the group runs, only the owner thread removes writes or

@@ -32,7 +32,7 @@
  * @w: common request header.  raft_requests.pending is sorted by @serial
  * @flags: RAFT_PROPOSE_*
  * @ticket: the file's ticket, for RAFT_PROPOSE_NONBLOCK.  May be freed once @w is withdrawn
- * @had_turn: @ticket was granted
+ * @was_granted: @ticket was granted
  * @lacked_space: the log had no room for the commands that were not accepted
  * @n: number of @commands
  * @taken: the core accepted the first @taken commands
@@ -50,7 +50,7 @@ struct raft_proposal {
 	struct raft_waiter w;
 	u32 flags;
 	struct raft_ticket *ticket;
-	bool had_turn;
+	bool was_granted;
 	bool lacked_space;
 	u32 n;
 	u32 taken;
@@ -175,9 +175,9 @@ static struct raft_room room_for(const struct raft_proposal *pr, u32 n)
 	return room;
 }
 
-static bool backlog_has_turn(struct raft_requests *rq)
+static bool backlog_is_next(struct raft_requests *rq)
 {
-	return !raft_backlog_is_empty(&rq->backlog) && raft_turn_is_of(rq, RAFT_QUEUE_BACKLOG);
+	return !raft_backlog_is_empty(&rq->backlog) && raft_share_is_next(rq, RAFT_QUEUE_BACKLOG);
 }
 
 /*
@@ -194,14 +194,14 @@ static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entrie
 	u32 n = 0;
 	bool fits;
 
-	if (!backlog->steps || !backlog_has_turn(rq) ||
+	if (!backlog->steps || !backlog_is_next(rq) ||
 	    !raft_backlog_is_due(backlog, rq->room_seq))
 		return 0;
 	backlog->steps--;
-	used = raft_turn_used(rq);
+	used = raft_share_used(rq);
 	while (!*no_room && (w = raft_backlog_pop(backlog))) {
 		pr = proposal_of(w);
-		fits = raft_turn_fit(rq, &used, room_for(pr, pr->n));
+		fits = raft_share_fit(rq, &used, room_for(pr, pr->n));
 		*no_room = !fits && !n;
 		if ((!fits && n) || !add_to_step(rq, pr, entries, &n)) {
 			raft_backlog_add(backlog, w, true);
@@ -216,19 +216,19 @@ static bool admit_nonblocking(struct raft_requests *rq, struct raft_proposal *pr
 {
 	struct raft_room need = room_for(pr, pr->n), granted = {}, used;
 
-	pr->had_turn = raft_ticket_redeem(rq, &pr->w, pr->ticket, &granted);
-	if (!raft_turn_is_contended(rq))
+	pr->was_granted = raft_ticket_redeem(rq, &pr->w, pr->ticket, &granted);
+	if (!raft_share_is_contended(rq))
 		return true;
-	if (!pr->had_turn &&
-	    (READ_ONCE(rq->tickets.n_waiting) || !raft_turn_is_of(rq, RAFT_QUEUE_TICKETS)))
+	if (!pr->was_granted &&
+	    (READ_ONCE(rq->tickets.n_waiting) || !raft_share_is_next(rq, RAFT_QUEUE_TICKETS)))
 		return false;
-	used = raft_turn_used(rq);
-	if (!raft_turn_fit(rq, &used, need))
+	used = raft_share_used(rq);
+	if (!raft_share_fit(rq, &used, need))
 		return false;
 	/* The granted room was already charged by ticket_grant(). */
 	need.n -= min(need.n, granted.n);
 	need.bytes -= min(need.bytes, granted.bytes);
-	raft_turn_charge(rq, RAFT_QUEUE_TICKETS, need);
+	raft_share_charge(rq, RAFT_QUEUE_TICKETS, need);
 	return true;
 }
 
@@ -283,7 +283,7 @@ bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 	u32 n;
 
 	rq->asked_backlog = false;
-	n = raft_turn_is_contended(rq) ? pick_contended(rq, entries, &no_room) :
+	n = raft_share_is_contended(rq) ? pick_contended(rq, entries, &no_room) :
 					 pick_new(rq, entries);
 	if (!n)
 		return false;
@@ -304,7 +304,7 @@ u64 raft_propose_deadline(struct raft_requests *rq)
 {
 	u64 deadline = READ_ONCE(rq->tickets.active) ? raft_tickets_deadline(rq) : U64_MAX;
 
-	if (backlog_has_turn(rq))
+	if (backlog_is_next(rq))
 		deadline = raft_backlog_is_due(&rq->backlog, rq->room_seq) ? 0 :
 			   min(deadline, rq->backlog.retry_at);
 	if (deadline > ktime_get_ns())
@@ -346,10 +346,10 @@ void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_updat
 /* The non-blocking @pr did not fit.  Queue its file's ticket, to reserve room for a retry. */
 static void leave_ticket(struct raft_requests *rq, struct raft_proposal *pr)
 {
-	/* The core also refuses proposals during compaction, which raft_turn_fit() cannot see. */
+	/* The core also refuses proposals during compaction, which raft_share_fit() cannot see. */
 	if (!rq->asked_no_room)
 		rq->tickets.retry_room_seq = rq->asked_room_seq + 1;
-	raft_ticket_take(rq, &pr->w, pr->ticket, room_for(pr, pr->n), pr->had_turn);
+	raft_ticket_take(rq, &pr->w, pr->ticket, room_for(pr, pr->n), pr->was_granted);
 }
 
 /* Put this step's remaining proposals at the front of the backlog, because they are the oldest. */
@@ -386,7 +386,7 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 			leave_ticket(rq, pr);
 		}
 		if (rq->asked_backlog)
-			raft_turn_charge(rq, RAFT_QUEUE_BACKLOG, room_for(pr, n));
+			raft_share_charge(rq, RAFT_QUEUE_BACKLOG, room_for(pr, n));
 		list_del_init(&pr->w.node);
 		if (refused == -EFBIG && n < pr->n) {
 			proposal_taken(rq, pr, n, serial, -ENOSPC);

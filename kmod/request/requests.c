@@ -82,7 +82,7 @@ u64 raft_requests_deadline(struct raft_requests *rq)
 {
 	u64 deadline = min3(rq->batch.hold.until, rq->read_batch.hold.until, rq->writes.deadline);
 
-	return raft_turn_is_contended(rq) ? min(deadline, raft_propose_deadline(rq)) : deadline;
+	return raft_share_is_contended(rq) ? min(deadline, raft_propose_deadline(rq)) : deadline;
 }
 
 /**

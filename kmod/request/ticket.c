@@ -3,7 +3,7 @@
  * ticket.c - reserving room for non-blocking proposals.
  *
  * Non-blocking callers would starve while other writers queue for room.  A refused call therefore
- * queues a ticket for its open file.  When its turn comes (turn.c), the ticket is granted: room is
+ * queues a ticket for its open file.  When it is next (share.c), the ticket is granted: room is
  * reserved for the file's next non-blocking call, and poll() reports the file as writable.  Other
  * writers can use the remaining room.  A grant expires, because the program may never retry.
  *
@@ -110,11 +110,11 @@ static struct raft_ticket *next_grant(struct raft_requests *rq)
 	struct raft_room used;
 
 	if (!t || rq->room_seq < rq->tickets.retry_room_seq ||
-	    !raft_turn_is_of(rq, RAFT_QUEUE_TICKETS))
+	    !raft_share_is_next(rq, RAFT_QUEUE_TICKETS))
 		return NULL;
 	rq->tickets.kept_seen = rq->tickets.kept;
-	used = raft_turn_used(rq);
-	return raft_turn_fit(rq, &used, t->room) ? t : NULL;
+	used = raft_share_used(rq);
+	return raft_share_fit(rq, &used, t->room) ? t : NULL;
 }
 
 static void ticket_grant(struct raft_requests *rq, struct raft_ticket *t, u64 now)
@@ -127,12 +127,12 @@ static void ticket_grant(struct raft_requests *rq, struct raft_ticket *t, u64 no
 	t->expires = now + TICKET_GRANT_NS;
 	ts->kept.n += t->room.n;
 	ts->kept.bytes += t->room.bytes;
-	raft_turn_charge(rq, RAFT_QUEUE_TICKETS, t->room);
+	raft_share_charge(rq, RAFT_QUEUE_TICKETS, t->room);
 	/* This wakes the pollers. */
 	raft_propose_room(rq);
 }
 
-/* End the grants that have expired, and grant the tickets whose turn it is. */
+/* End the grants that have expired, and grant the tickets that are next. */
 void raft_tickets_serve(struct raft_requests *rq)
 {
 	struct raft_tickets *ts = &rq->tickets;
@@ -178,7 +178,7 @@ bool raft_ticket_poll(struct raft_requests *rq, struct raft_ticket *t)
 	if (t && READ_ONCE(t->state) != RAFT_TICKET_UNUSED)
 		return READ_ONCE(t->state) == RAFT_TICKET_GRANTED;
 	/* Pairs with WRITE_ONCE() in raft_propose_room(). */
-	if (!t || !raft_turn_has_waiters(rq))
+	if (!t || !raft_share_has_waiters(rq))
 		return !READ_ONCE(rq->full);
 	spin_lock(&rq->backlog.lock);
 	joins = t->state == RAFT_TICKET_UNUSED;

@@ -12,7 +12,7 @@
 #include "request/read_index.c"
 #include "request/requests.c"
 #include "request/result.c"
+#include "request/share.c"
 #include "request/submitter.c"
 #include "request/ticket.c"
-#include "request/turn.c"
 #include "request/waiter.c"

@@ -213,7 +213,7 @@ static uint64_t serve(unsigned int serial)
 	unsigned int kind = below(100);
 
 	arena_free(&memory);
-	turn_number++;
+	iteration_number++;
 	s.now++;
 	if (serial % (REQUESTS / 2) == REQUESTS / 4 && revision - HISTORY > compacted_at) {
 		compacted_at = revision - HISTORY;
@@ -240,7 +240,7 @@ static uint64_t save(void)
 {
 	static struct buffer saved;
 
-	turn_number++;
+	iteration_number++;
 	save_bytes(&s, &saved);
 	return hash_take(&saved);
 }

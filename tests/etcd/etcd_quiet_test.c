@@ -175,8 +175,8 @@ static void reload(void)
 	store_free(&eager);
 	store_init(&eager);
 	unequal += !!load_bytes(&eager, buffer_bytes(&b));
-	/* This test changes its stores without store_apply(), which would renew the seal. */
-	store_unseal(&eager);
+	/* This test changes its stores without store_apply(), which would renew the checksum. */
+	store_drop_checksum(&eager);
 	for (size_t i = 0; i < eager.n_erased; i++)
 		merged += eager.erased[i].is_prefix && eager.erased[i].len < ERASED_BYTES;
 	buffer_free(&a);

@@ -140,7 +140,7 @@ static struct command any_command(void)
 	return c;
 }
 
-static void watch_turn(struct watch *w)
+static void watch_poll(struct watch *w)
 {
 	const struct watch_answer *answer = watch_next(&busy, w, &memory, &(int64_t){ below(60) });
 
@@ -154,7 +154,7 @@ static void watch_turn(struct watch *w)
 
 static void before_compaction(int64_t revision)
 {
-	watch_turn(&watches[revision & 3]);
+	watch_poll(&watches[revision & 3]);
 }
 
 static void apply_bytes(struct bytes data)
@@ -167,10 +167,10 @@ static void apply_bytes(struct bytes data)
 
 	busy.before_compaction = before_compaction;
 	busy.now += below(1000);
-	turn_number++;
+	iteration_number++;
 	store_apply(&busy, &r, &memory, &o);
 	answer_verify(&o.answer);
-	turn_number++;
+	iteration_number++;
 	store_apply(&plain, &r, &memory, &o);
 	store_sweep(&plain, SIZE_MAX);
 	in_format[format]++;
@@ -219,7 +219,7 @@ static void disturb(void)
 	struct version **v = &held[below(ARRAY_SIZE(held))];
 	struct op_answer answer = {};
 
-	turn_number++;
+	iteration_number++;
 	release(v);
 	*v = keys_oldest(&busy, any_key(&memory), any_end(&memory));
 	if (*v)
@@ -227,7 +227,7 @@ static void disturb(void)
 	op_run(&busy, any_range(), &memory, &answer);
 	answer_verify(&answer);
 	read_leases();
-	watch_turn(&watches[below(ARRAY_SIZE(watches))]);
+	watch_poll(&watches[below(ARRAY_SIZE(watches))]);
 	store_scrub(&busy);
 	store_sweep(&busy, below(4));
 	if (!below(40))

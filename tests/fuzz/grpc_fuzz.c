@@ -51,8 +51,8 @@ static void turns(int socket)
 
 	for (i = 0; i < 6; i++) {
 		now_ms += 300;
-		clients_turn();
-		api_turn();
+		clients_poll();
+		api_poll();
 		replica_check(raftko_wait(etcd.replica));
 		clients_tick(false);
 		while (read(socket, discarded, sizeof(discarded)) > 0)
@@ -122,12 +122,12 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 	turns(sockets[1]);
 	if (server_count.connections)
 		client_abort(c, NULL);
-	clients_turn();
+	clients_poll();
 	close(sockets[1]);
 	if (server_count.connections || server_count.buffered)
 		abort();
 	/* Propose and complete any requests that the client left behind. */
-	api_turn();
+	api_poll();
 	raftko_close(etcd.replica);
 	store_free(&etcd.store);
 	return 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * batches.c - unit tests of libraftko: the length of a turn, commit, and the position after errors.
+ * batches.c - unit tests of libraftko: iterations, commit, and the position after errors.
  */
 #include "fixture.h"
 
@@ -33,7 +33,7 @@ static struct raftko *start_batch(const char *second)
 	return r;
 }
 
-/* Move the turn's start into the future, so that it never times out, even on a busy host. */
+/* Move the iteration's start into the future, so that it never times out, even on a busy host. */
 static int apply_in_time(void *state, const struct raftko_command *c, FILE *result)
 {
 	((struct sum *)state)->r->now += 5000;
@@ -102,7 +102,7 @@ static int apply_slowly(void *state, const struct raftko_command *c, FILE *resul
 	return plain.apply(state, c, result);
 }
 
-static void a_slow_command_ends_the_turn(void)
+static void a_slow_command_ends_the_iteration(void)
 {
 	CHECK(!settle(start_batch("2")));
 	machine.flags = RAFTKO_PACK;
@@ -110,8 +110,8 @@ static void a_slow_command_ends_the_turn(void)
 	plain = machine;
 	machine.apply = apply_slowly;
 	start(2);
-	for (int turn = 1; turn <= 6; turn++)
-		CHECK(!raftko_process(nodes[2].r) && nodes[2].applies == turn);
+	for (int iteration = 1; iteration <= 6; iteration++)
+		CHECK(!raftko_process(nodes[2].r) && nodes[2].applies == iteration);
 	CHECK(nodes[2].sum == 14 && is_at(nodes[2].r, 5, 0));
 }
 
@@ -150,6 +150,6 @@ void test_batches(void)
 	RUN(a_replay_without_resume_fails);
 	RUN(a_failed_command_is_not_committed);
 	RUN(the_position_excludes_a_failed_packed_command);
-	RUN(a_slow_command_ends_the_turn);
+	RUN(a_slow_command_ends_the_iteration);
 	RUN(the_position_excludes_a_failed_load);
 }

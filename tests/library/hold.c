@@ -23,7 +23,7 @@ static bool arrive(uint32_t n, uint64_t delay)
 {
 	bare.now_ns += delay;
 	bare.hold.added = n;
-	return rko_hold_turn(&bare);
+	return rko_hold_poll(&bare);
 }
 
 /* Two clients are answered, and return after @delay.  Returns true if the first has to wait. */
@@ -80,7 +80,7 @@ static void a_third_burst_is_awaited(void)
 	CHECK(burst_of_five(MS / 50) == 4);
 }
 
-static void a_burst_within_one_turn_delays_no_later_command(void)
+static void a_burst_within_one_iteration_delays_no_later_command(void)
 {
 	bare_start(MS);
 	for (int i = 0; i < 3; i++)
@@ -148,7 +148,7 @@ void test_hold(void)
 	RUN(only_punctual_clients_are_awaited);
 	RUN(a_fast_disk_needs_no_hold);
 	RUN(a_third_burst_is_awaited);
-	RUN(a_burst_within_one_turn_delays_no_later_command);
+	RUN(a_burst_within_one_iteration_delays_no_later_command);
 	RUN(the_last_client_ends_the_hold);
 	RUN(a_full_batch_ends_the_hold);
 	RUN(the_timer_ends_the_hold);

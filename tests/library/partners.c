@@ -39,7 +39,7 @@ void rounds(int n)
 	while (n--) {
 		clock_ms += 1000;
 		nodes[1].r->now = clock_ms;
-		rko_drift_turn(nodes[1].r);
+		rko_drift_poll(nodes[1].r);
 	}
 }
 

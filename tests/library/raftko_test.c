@@ -92,8 +92,8 @@ int settle(struct raftko *r)
 	struct pollfd readable = { raftko_fd(r), POLLIN };
 	int error = 0;
 
-	for (int turns = 0; !error && poll(&readable, 1, 0); turns++) {
-		CHECK(turns < 1000);
+	for (int iterations = 0; !error && poll(&readable, 1, 0); iterations++) {
+		CHECK(iterations < 1000);
 		error = raftko_process(r);
 	}
 	return error;

@@ -141,7 +141,7 @@ static void note_sum(void *seen, const struct raftko_reply *reply)
 	*(long *)seen = reply->error ?: nodes[2].sum;
 }
 
-/* The backlog takes several turns, and its last entry has no record. */
+/* The backlog takes several iterations, and its last entry has no record. */
 static void a_barrier_waits_for_the_state_machine(void)
 {
 	static const char largest[RAFTKO_COMMAND_MAX] = "1";

@@ -70,8 +70,8 @@ static void run_until_snapshot(struct raftko *r, uint64_t index)
 {
 	struct pollfd readable = { raftko_fd(r), POLLIN };
 
-	for (int turns = 0; group->group->nodes[1].snapshot < index; turns++)
-		CHECK(turns < 30 && poll(&readable, 1, -1) && !raftko_process(r));
+	for (int iterations = 0; group->group->nodes[1].snapshot < index; iterations++)
+		CHECK(iterations < 30 && poll(&readable, 1, -1) && !raftko_process(r));
 }
 
 static void the_snapshot_format_is_stable(void)

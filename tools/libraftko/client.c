@@ -127,7 +127,7 @@ static void finish(struct raftko *r, const struct rko_job *job, struct rko_reque
 	}
 }
 
-void rko_client_turn(struct raftko *r)
+void rko_client_poll(struct raftko *r)
 {
 	struct rko_job *job = &r->jobs[RKO_JOB_PROPOSE];
 	struct rko_request *q;

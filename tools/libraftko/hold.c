@@ -35,8 +35,8 @@ static bool hold_pays(const struct rko_hold *h)
 	       (h->credit >= CREDIT_NEEDED && h->rule.write > h->rule.latency / 8);
 }
 
-/* Must the queued commands wait?  If so, this schedules another turn. */
-bool rko_hold_turn(struct raftko *r)
+/* Must the queued commands wait?  If so, this schedules another iteration. */
+bool rko_hold_poll(struct raftko *r)
 {
 	struct rko_hold *h = &r->hold;
 

@@ -3,7 +3,8 @@
  * test_client.c - clients of a group in memory, which get results and progress from a replica.
  *
  * The kernel sleeps in these ioctls.  The mock returns -EINPROGRESS instead, and job.c repeats the
- * call in each turn of the loop.  Except for rko_test_attach(), the caller holds the group's lock.
+ * call in each iteration of the loop.  Except for rko_test_attach(), the caller holds the group's
+ * lock.
  */
 #include "test.h"
 

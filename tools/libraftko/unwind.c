@@ -20,7 +20,7 @@ static void unwound(struct raftko **running)
 	r->loading = NULL;
 	rko_stream_close(&r->owner.input);
 	rko_fail(r, -ENOTRECOVERABLE, "a callback has thrown an exception");
-	r->in_turn = false;
+	r->in_iteration = false;
 	rko_leave(r, 0, 0);
 }
 

@@ -39,7 +39,7 @@ static inline bool takes_newer_fields(const struct stream *s)
 
 /* service.c */
 void api_init(void);
-void api_turn(void);
+void api_poll(void);
 int api_patience(void);
 
 /* alarm.c */
@@ -50,7 +50,7 @@ void serve_alarm(struct call *c);
 
 /* chores.c */
 void chores_introduce(void);
-void chores_turn(void);
+void chores_poll(void);
 
 /* api.c */
 const struct route *route_find(struct bytes name, bool is_grpc);
@@ -78,14 +78,14 @@ void serve_revoke(struct call *c);
 void serve_keepalive(struct call *c);
 void serve_time_to_live(struct call *c);
 void serve_leases(struct call *c);
-void lease_clock_turn(void);
+void lease_clock_poll(void);
 void leases_expire(void);
 
 /* watcher.c */
 void serve_watch(struct call *c);
 void watches_flush(void);
 bool watches_are_runnable(void);
-void watches_turn(void);
+void watches_poll(void);
 
 /* password.c */
 void password_read(const char *path);

@@ -140,7 +140,7 @@ static void part_send(struct stream *s, struct download *d)
 		stream_end(s, NULL);
 }
 
-static bool download_turn(struct stream *s)
+static bool download_poll(struct stream *s)
 {
 	struct download *d = s->state;
 
@@ -153,7 +153,7 @@ static bool download_turn(struct stream *s)
 
 void serve_snapshot(struct call *c)
 {
-	static const struct stream_ops ops = { download_turn, download_release };
+	static const struct stream_ops ops = { download_poll, download_release };
 	struct stream *s = c->stream;
 	struct download *d;
 	int file;

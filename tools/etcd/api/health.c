@@ -64,7 +64,7 @@ static void health_watch_checked(struct call *c, const struct outcome *o)
 	call_respond(c, (struct response){ &health_answer_message, &w->sent });
 }
 
-static bool health_watch_turn(struct stream *s)
+static bool health_watch_poll(struct stream *s)
 {
 	const struct health_watch *w = s->state;
 
@@ -79,7 +79,7 @@ static bool health_watch_turn(struct stream *s)
 
 void serve_health(struct call *c)
 {
-	static const struct stream_ops ops = { health_watch_turn };
+	static const struct stream_ops ops = { health_watch_poll };
 	struct stream *s = c->stream;
 
 	c->done = service_checked;

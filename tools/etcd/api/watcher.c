@@ -55,7 +55,7 @@ static TAILQ_HEAD(, watch_stream) runnable = TAILQ_HEAD_INITIALIZER(runnable);
 static struct watcher_list notified = TAILQ_HEAD_INITIALIZER(notified);
 
 static void watcher_advance(struct watcher *w, int64_t *budget);
-static bool watch_stream_turn(struct stream *s);
+static bool watch_stream_poll(struct stream *s);
 static void watch_stream_free(struct stream *s);
 
 static void set_runnable(struct watch_stream *ws, bool is_runnable)
@@ -220,7 +220,7 @@ static void watch_create(struct watch_stream *ws, struct watch_create c)
 /* A request of an unknown kind is ignored, as in etcd. */
 void serve_watch(struct call *c)
 {
-	static const struct stream_ops ops = { watch_stream_turn, watch_stream_free };
+	static const struct stream_ops ops = { watch_stream_poll, watch_stream_free };
 	const struct watch_request *r = c->request;
 	struct watch_stream *ws = c->stream->state;
 	struct watcher *w;
@@ -320,7 +320,7 @@ static void answer_progress_request(struct watch_stream *ws)
  * Sends events until this event loop iteration has used up its work budget. Returns whether the
  * stream still has a watch.
  */
-static bool watch_stream_turn(struct stream *s)
+static bool watch_stream_poll(struct stream *s)
 {
 	struct watch_stream *ws = s->state;
 	int64_t granted = MAX(etcd.budget, COST_TRIVIAL), budget = granted;
@@ -338,7 +338,7 @@ static bool watch_stream_turn(struct stream *s)
 static void watch_stream_flush(struct watch_stream *ws)
 {
 	bool was_congested = stream_congested(ws->stream);
-	int64_t budget = COST_PER_TURN;
+	int64_t budget = COST_PER_ITERATION;
 	struct watcher *w;
 
 	/* A burst can congest the stream of a client that reads promptly, so use the reserve. */
@@ -369,7 +369,7 @@ bool watches_are_runnable(void)
 }
 
 /* Resumes the streams that ran out of budget, and sends the progress notifications that are due. */
-void watches_turn(void)
+void watches_poll(void)
 {
 	struct watch_stream *ws;
 	struct watcher *w;

@@ -11,7 +11,7 @@
 #define EVENTS_MAX	64
 
 int64_t now_ms;
-uint32_t turn_number;
+uint32_t iteration_number;
 
 static int epoll_fd = -1;
 
@@ -54,7 +54,7 @@ int events_dispatch(int timeout_ms)
 	int i, n = epoll_wait(epoll_fd, events, EVENTS_MAX, timeout_ms);
 
 	now_ms = exact_ms();
-	turn_number++;
+	iteration_number++;
 	for (i = 0; i < n; i++) {
 		struct event_source *source = events[i].data.ptr;
 

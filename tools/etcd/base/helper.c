@@ -84,7 +84,7 @@ pid_t fork_with(int fd)
 
 	if (child)
 		return child;
-	turn_number++;
+	iteration_number++;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	syscall(SYS_close_range, 3, fd - 1, 0);
 	syscall(SYS_close_range, fd + 1, ~0U, 0);

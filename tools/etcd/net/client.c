@@ -2,8 +2,8 @@
 /*
  * client.c - socket I/O, scheduling and backpressure of client connections.
  *
- * Only clients and streams that were woken get a turn, so idle ones add nothing to the cost of a
- * request.  A client is freed only in its own turn, when no caller can hold a pointer to it.
+ * Only clients and streams that were woken are polled, so idle ones add nothing to the cost of a
+ * request.  A client is freed only by its own poll, when no caller can hold a pointer to it.
  *
  * Unsent responses are limited per stream, per connection and in total.  At each limit, reads and
  * watches wait before they build a response.  If the total stays at its limit, the connections that
@@ -50,7 +50,7 @@ static struct client_list clients = TAILQ_HEAD_INITIALIZER(clients);
 static struct client_list run_queue = TAILQ_HEAD_INITIALIZER(run_queue);
 static int64_t exhausted_since;		/* when the buffers reached BUFFERED_MAX, or 0 */
 
-/* Schedules the input and output of @c for the next run of clients_turn(). */
+/* Schedules the input and output of @c for the next run of clients_poll(). */
 void client_wake(struct client *c)
 {
 	if (!c->scheduled)
@@ -95,7 +95,7 @@ static void stream_enqueue(struct stream *s, struct stream_list *queue)
 		TAILQ_INSERT_TAIL(queue, s, next_queued);
 }
 
-/* Schedules a call of stream_turn() for @s. */
+/* Schedules a call of stream_poll() for @s. */
 void stream_wake(struct stream *s)
 {
 	stream_enqueue(s, &s->client->woken);
@@ -374,11 +374,11 @@ static void client_run_streams(struct client *c)
 		stream_enqueue(s, &batch);
 	while ((s = client_resumable(c) ?: TAILQ_FIRST(&batch))) {
 		stream_enqueue(s, NULL);
-		stream_turn(s);
+		stream_poll(s);
 	}
 }
 
-static void client_turn(struct client *c)
+static void client_poll(struct client *c)
 {
 	if (c->by && !c->dead && !c->closing)
 		c->by->receive(c);
@@ -397,8 +397,8 @@ static void client_turn(struct client *c)
 		client_wake(c);
 }
 
-/* Gives each woken client one turn.  Returns whether another turn is due at once. */
-bool clients_turn(void)
+/* Polls each woken client once.  Returns whether another iteration is due at once. */
+bool clients_poll(void)
 {
 	struct client_list batch = TAILQ_HEAD_INITIALIZER(batch);
 	struct client *c;
@@ -406,7 +406,7 @@ bool clients_turn(void)
 	TAILQ_CONCAT(&batch, &run_queue, next_scheduled);
 	while ((c = TAILQ_FIRST(&batch))) {
 		TAILQ_REMOVE(&batch, c, next_scheduled);
-		client_turn(c);
+		client_poll(c);
 	}
 	clients_resume();
 	return !TAILQ_EMPTY(&run_queue);

@@ -66,8 +66,8 @@ static void probe_start(void)
 	call_write(call_new(probe_done));
 }
 
-/* Call after replica_turn(), so that a pause of this process does not look like a stall. */
-void commits_turn(void)
+/* Call after replica_poll(), so that a pause of this process does not look like a stall. */
+void commits_poll(void)
 {
 	const struct outcome failed = { .failure = serving_refusal(NEED_HEALTH) };
 

@@ -2,9 +2,9 @@
 /*
  * query.c - scheduling reads, so that none stalls the daemon or fills its memory.
  *
- * A read waits while its client has unread responses, or the turn's budget is used up.  A read that
- * exceeds a whole budget runs in a child process.  fork() gives the child a consistent view of the
- * store without locks, and the child returns the encoded response through a pipe.  A child also
+ * A read waits while its client has unread responses, or the iteration's budget is used up.  A read
+ * that exceeds a whole budget runs in a child process.  fork() gives the child a consistent view of
+ * the store without locks, and the child returns the encoded response through a pipe.  A child also
  * encodes a large response.  The exception is a list that listing.c can stream: if a child has run
  * that read, it returns only its selection of versions.
  */
@@ -66,7 +66,7 @@ static struct worker *idle_worker(void)
 
 static bool is_large(struct response r)
 {
-	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
+	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_ITERATION;
 }
 
 /* Sends @report and the bytes of @b to the daemon, or exits. */
@@ -178,7 +178,7 @@ static bool worker_answer(struct worker *w)
 	return false;
 }
 
-static void worker_turn(struct worker *w)
+static void worker_poll(struct worker *w)
 {
 	if (w->call && (!w->call->stream || (worker_read(w) && worker_answer(w)))) {
 		call_free(w->call);
@@ -234,7 +234,7 @@ static void query_run(struct call *c, int64_t cost)
 {
 	struct response r;
 
-	if (cost > COST_PER_TURN && worker_start(c, NULL))
+	if (cost > COST_PER_ITERATION && worker_start(c, NULL))
 		return;
 	etcd.budget -= cost;
 	r = c->query->run(c);
@@ -265,9 +265,9 @@ static void query_schedule(struct call *c, const struct outcome *o)
 	cost = c->query->cost(c);
 	if (cost > COST_TRIVIAL && !query_admit(c, true))
 		return;
-	if (cost > COST_PER_TURN && !idle_worker())
+	if (cost > COST_PER_ITERATION && !idle_worker())
 		call_move(c, &need_worker);
-	else if (cost > COST_TRIVIAL && cost <= COST_PER_TURN && etcd.budget <= 0)
+	else if (cost > COST_TRIVIAL && cost <= COST_PER_ITERATION && etcd.budget <= 0)
 		call_move(c, &need_budget);
 	else
 		query_run(c, cost);
@@ -321,10 +321,10 @@ bool queries_have_children(void)
 	return false;
 }
 
-void queries_turn(void)
+void queries_poll(void)
 {
 	for (int i = 0; i < WORKERS; i++)
-		worker_turn(&workers[i]);
+		worker_poll(&workers[i]);
 	while (!TAILQ_EMPTY(&need_worker) && idle_worker())
 		query_retry(TAILQ_FIRST(&need_worker));
 	while (!TAILQ_EMPTY(&need_budget) && etcd.budget > 0)

@@ -65,7 +65,7 @@ static void renewal_start(void)
 	call_write(renewal);
 }
 
-void renewals_turn(void)
+void renewals_poll(void)
 {
 	static int64_t checked, started;
 

@@ -40,7 +40,7 @@ struct ctl_service {
 	uint64_t starts;
 };
 
-/* absence.c - the checks print their errors, and return an exit code. */
+/* absence.c and shutdown.c - the checks print their errors, and return an exit code. */
 int ctl_service_stuck_check(const char *name, uint32_t id);
 int ctl_service_exclude(const char *name, uint32_t id, int *lock);
 int ctl_service_end(int fd, int *request);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
 """Deciding whether a save() is complete, although the program still has its stream.
 
-The program may merely keep a csv.writer, or a thread may still be writing.  The stream is sealed,
+The program may merely keep a csv.writer, or a thread may still be writing.  The stream is retired,
 so a late write is a fact.  But that write can come after the log is compacted, so a snapshot is
 also discarded on the guess of _holders.py."""
 
@@ -109,7 +109,7 @@ class Output:
                 gc.collect(1)
         if not self._is_kept():
             self.stream.close()
-            self._seal()
+            self._retire()
             return
         past = self._experience
         concurrent = self._has_tasks or threading.active_count() > 1
@@ -123,7 +123,7 @@ class Output:
             if not self.stream.closed:
                 self.stream.flush()
                 is_empty = not self._raw.has_written
-        self._seal()
+        self._retire()
         if is_empty and not (had_function or self._wrappers or past.wrote_late):
             require_no_writer(self.stream)
         self.needs_watch = (self._suspect or self._raw.used_late or
@@ -211,8 +211,8 @@ class Output:
             with contextlib.suppress(AttributeError):
                 setattr(stream, method, self._raw.refuse)
 
-    def _seal(self) -> None:
-        self._raw.seal(self._experience.note_late_write)
+    def _retire(self) -> None:
+        self._raw.retire(self._experience.note_late_write)
         self._divert(self.stream)
         self._was_used()
 

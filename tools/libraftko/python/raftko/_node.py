@@ -133,7 +133,7 @@ class Node(Handle):
             raise NotDone(errno.EBUSY, "this node runs in the event loop of another thread: use "
                           "asyncio.run_coroutine_threadsafe(), or BlockingNode(threaded=True)")
         self._loop, self._ended = loop, asyncio.Event()
-        loop.add_reader(self._fd, self._turn)
+        loop.add_reader(self._fd, self._iterate)
         return loop
 
     def _end(self) -> None:
@@ -158,7 +158,7 @@ class Node(Handle):
         if self._failure:
             self._stepping_down.add(task)
 
-    def _turn(self) -> None:
+    def _iterate(self) -> None:
         self._refuse_child()
         self._process()
         if not self._failure:
@@ -251,13 +251,13 @@ class BlockingNode(Handle):
                 self._pauser = previous
 
     def _reset_loop(self) -> None:
-        self._turn_lock = threading.RLock()
+        self._loop_lock = threading.RLock()
         self._thread: NodeThread | None = None
         self._pauser = 0
 
     @contextlib.contextmanager
     def _exclusive(self) -> Iterator[None]:
-        lock = self._turn_lock
+        lock = self._loop_lock
         if not lock.acquire(blocking=self._threaded):
             raise NotDone(errno.EBUSY, "another thread is using this node: pass threaded=True")
         try:
@@ -270,7 +270,7 @@ class BlockingNode(Handle):
             self._handle()
             self._refuse_child()
             if not self._thread:
-                self._thread = NodeThread(self, self._turn_lock, opener)
+                self._thread = NodeThread(self, self._loop_lock, opener)
                 self._thread.start()
             return self._thread
 

@@ -68,7 +68,7 @@ class Writer(Stream):
         self._pid = os.getpid()
         super().__init__(stream)
 
-    def seal(self, on_late: Callable[[], None]) -> None:
+    def retire(self, on_late: Callable[[], None]) -> None:
         """The save has ended.  Unlike close(), this lets a late write be noticed."""
         self._on_late = on_late
 

@@ -28,10 +28,10 @@ class Call:
 
 
 class NodeThread(threading.Thread):
-    def __init__(self, node: Handle, turn_lock: threading.RLock, opener: FrameType | None) -> None:
+    def __init__(self, node: Handle, loop_lock: threading.RLock, opener: FrameType | None) -> None:
         """opener is the frame that is executing the node's with statement."""
         super().__init__(name="raftko", daemon=True)
-        self._node, self._turn_lock = node, turn_lock
+        self._node, self._loop_lock = node, loop_lock
         self._calls: collections.deque[Call] = collections.deque()
         self._waker, self._woken = socket.socketpair()
         self._waker.setblocking(False)
@@ -74,7 +74,7 @@ class NodeThread(threading.Thread):
             while self._node.running and not self._ending:
                 if self._woken.fileno() in dict(poll.poll()):
                     self._woken.recv(4096)
-                with self._turn_lock:
+                with self._loop_lock:
                     self._submit_calls()
                     self._node._process()
         except BaseException as error:
@@ -83,7 +83,7 @@ class NodeThread(threading.Thread):
         self._refuse_calls()
         try:
             if self._node._failure:
-                with self._turn_lock:
+                with self._loop_lock:
                     self._node._announce_failure()
         finally:
             self.ended.set()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * turn.c - fair queueing: which queue gets the next room for pending proposals.
+ * share.c - fair queueing: which queue gets the next room for pending proposals.
  *
  * Blocking calls (backlog.c), writes from io_uring (async_write.c) and non-blocking files
  * (ticket.c) each have a FIFO queue.  The waiting queue that has been served the fewest bytes goes
@@ -26,7 +26,7 @@ static bool queue_waits(const struct raft_requests *rq, enum raft_queue queue)
 }
 
 /* Is any queue waiting for room?  Any thread. */
-bool raft_turn_has_waiters(const struct raft_requests *rq)
+bool raft_share_has_waiters(const struct raft_requests *rq)
 {
 	enum raft_queue queue;
 
@@ -37,7 +37,7 @@ bool raft_turn_has_waiters(const struct raft_requests *rq)
 }
 
 /* May @queue propose now? */
-bool raft_turn_is_of(const struct raft_requests *rq, enum raft_queue queue)
+bool raft_share_is_next(const struct raft_requests *rq, enum raft_queue queue)
 {
 	enum raft_queue other;
 
@@ -48,7 +48,7 @@ bool raft_turn_is_of(const struct raft_requests *rq, enum raft_queue queue)
 }
 
 /* Charge @queue for using @room. */
-void raft_turn_charge(struct raft_requests *rq, enum raft_queue queue, struct raft_room room)
+void raft_share_charge(struct raft_requests *rq, enum raft_queue queue, struct raft_room room)
 {
 	u64 limit = rq->settings->max_uncommitted;
 	/* The number of pending proposals is limited too, so each command has a minimum cost. */
@@ -64,7 +64,7 @@ void raft_turn_charge(struct raft_requests *rq, enum raft_queue queue, struct ra
 }
 
 /* Return the room that pending proposals use, plus the room reserved for granted tickets. */
-struct raft_room raft_turn_used(const struct raft_requests *rq)
+struct raft_room raft_share_used(const struct raft_requests *rq)
 {
 	struct raft_room used;
 
@@ -77,7 +77,7 @@ struct raft_room raft_turn_used(const struct raft_requests *rq)
  * Add @need to @used, if all of it fits.  As in the core, any size fits if no bytes are in use.  An
  * empty @need stands for the smallest command.
  */
-bool raft_turn_fit(const struct raft_requests *rq, struct raft_room *used, struct raft_room need)
+bool raft_share_fit(const struct raft_requests *rq, struct raft_room *used, struct raft_room need)
 {
 	if (used->n + (need.n ?: 1) > RAFT_MAX_PENDING)
 		return false;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * seal.c - the checksums ("seals") by which the store notices damage in its own memory.
+ * checksum.c - the checksums by which the store notices damage in its own memory.
  *
- * A version or a lease is sealed when a command writes it, and verified before anything depends on
- * it.  No seal is stored, but the sum of the seals is the digest that the replicas compare.  So
- * raise STORE_DIGEST_VERSION with any change of version_share() or lease_share().
+ * A version or a lease gets its checksum when a command writes it, and is verified before anything
+ * depends on it.  No checksum is stored, but the sum of the checksums is the digest that the
+ * replicas compare.  So raise STORE_DIGEST_VERSION with any change of version_share() or
+ * lease_share().
  *
  * A check must never fail on a sound store: it would end all daemons, and again at each replay.
  */
@@ -12,16 +13,16 @@
 
 #include "store.h"
 
-#define SEAL_PRIME	65521		/* the largest that fits 16 bits */
+#define SUMMARY_PRIME	65521		/* the largest that fits 16 bits */
 #define RECENT		1024		/* covers the events of a full watch response */
 
 /*
- * The versions that were sealed or verified in the current turn of the event loop. So an event is
- * verified once, however many watchers get it.
+ * The versions that were written or verified in the current iteration of the event loop. So an
+ * event is verified once, however many watchers get it.
  */
 static struct recent {
 	const struct version *version;
-	uint32_t turn;
+	uint32_t iteration;
 	bool has_value;
 } recent[RECENT];
 
@@ -75,34 +76,34 @@ static uint32_t value_checksum(const struct version *v)
 static uint32_t version_checksum(const struct version *v)
 {
 	const struct key_value *kv = &v->kv;
-	uint64_t hash = mix(mix(v->value_seal, kv->create_revision), kv->mod_revision);
+	uint64_t hash = mix(mix(v->value_checksum, kv->create_revision), kv->mod_revision);
 
 	hash = mix(mix(mix(mix(hash, kv->version), kv->lease), kv->value.len), v->deleted);
 	return mix_bytes(hash, kv->key) >> 32;
 }
 
 /* @v must have its serial. */
-void version_seal(struct version *v)
+void version_update_checksum(struct version *v)
 {
-	v->value_seal = value_checksum(v);
-	v->seal = version_checksum(v);
-	recent[v->serial % RECENT] = (struct recent){ v, turn_number, true };
+	v->value_checksum = value_checksum(v);
+	v->checksum = version_checksum(v);
+	recent[v->serial % RECENT] = (struct recent){ v, iteration_number, true };
 }
 
 /* What @v adds to the store's sum. */
 uint64_t version_share(const struct version *v)
 {
-	return (uint64_t)v->seal << 32 | v->value_seal;
+	return (uint64_t)v->checksum << 32 | v->value_checksum;
 }
 
 static struct recent *verify_head(const struct version *v)
 {
 	struct recent *r = &recent[v->serial % RECENT];
 
-	if (r->version == v && r->turn == turn_number)
+	if (r->version == v && r->iteration == iteration_number)
 		return r;
-	damage_check(v->seal == version_checksum(v), "a key");
-	*r = (struct recent){ v, turn_number };
+	damage_check(v->checksum == version_checksum(v), "a key");
+	*r = (struct recent){ v, iteration_number };
 	return r;
 }
 
@@ -119,7 +120,7 @@ struct key_value *version_kv(struct version *v)
 {
 	struct recent *r = verify_head(v);
 
-	damage_check(r->has_value || v->value_seal == value_checksum(v), "a value");
+	damage_check(r->has_value || v->value_checksum == value_checksum(v), "a value");
 	r->has_value = true;
 	return &v->kv;
 }
@@ -147,12 +148,12 @@ struct version *key_newest(const struct key *k)
 /* Is never 0, and changes with any single bit. */
 uint16_t summary_checksum(const struct key *k)
 {
-	return (k->live ^ k->changed ^ k->written ^ (uintptr_t)k->oldest) % SEAL_PRIME + 1;
+	return (k->live ^ k->changed ^ k->written ^ (uintptr_t)k->oldest) % SUMMARY_PRIME + 1;
 }
 
 void summary_verify(const struct key *k)
 {
-	damage_check(k->node.seal == (k->node.is_stale ? 0 : summary_checksum(k)), "a summary");
+	damage_check(k->node.checksum == (k->node.is_stale ? 0 : summary_checksum(k)), "a summary");
 }
 
 uint64_t page_count_checksum(const struct page_count *page)
@@ -173,15 +174,15 @@ static uint32_t lease_checksum(const struct lease *l)
 	return mix(mix(mix(lease_share(l), l->until), l->seen), l->date) >> 32;
 }
 
-void lease_seal(struct lease *l)
+void lease_update_checksum(struct lease *l)
 {
-	l->seal = lease_checksum(l);
+	l->checksum = lease_checksum(l);
 }
 
 /* Returns @l, which may be NULL. */
 struct lease *lease_verify(struct lease *l)
 {
-	damage_check(!l || l->seal == lease_checksum(l), "a lease");
+	damage_check(!l || l->checksum == lease_checksum(l), "a lease");
 	return l;
 }
 
@@ -198,25 +199,25 @@ static uint64_t store_checksum(const struct store *s)
 	       (uintptr_t)s->leases.tqh_last;
 }
 
-void store_seal(struct store *s)
+void store_update_checksum(struct store *s)
 {
-	s->seal = store_checksum(s);
-	s->is_sealed = true;
+	s->checksum = store_checksum(s);
+	s->has_checksum = true;
 }
 
 void store_verify(const struct store *s)
 {
-	damage_check(!s->is_sealed || s->seal == store_checksum(s), "the head of the store");
+	damage_check(!s->has_checksum || s->checksum == store_checksum(s), "the head of the store");
 }
 
-/* Call this before a change, and store_seal() after it.  Returns whether @s was sealed. */
-bool store_unseal(struct store *s)
+/* Call this before a change, and store_update_checksum() after it.  Returns whether @s had one. */
+bool store_drop_checksum(struct store *s)
 {
-	bool was_sealed = s->is_sealed;
+	bool had_checksum = s->has_checksum;
 
 	store_verify(s);
-	s->is_sealed = false;
-	return was_sealed;
+	s->has_checksum = false;
+	return had_checksum;
 }
 
 /* Describes what the commands have written, whatever has become of it.  @s must be swept. */

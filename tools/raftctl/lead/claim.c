@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * turn.c - the keeper waits until its node leads and may claim the service.
+ * claim.c - the keeper waits until its node leads and may claim the service.
  */
 #include "keeper.h"
 
@@ -49,7 +49,7 @@ static bool may_ask_for_lead(const struct lead *l)
  * asks a leader that has no keeper to hand over.  A leader that has no lease, as after a failed
  * transfer, hands over to any node.
  */
-static void request_transfer(struct lead *l, struct lead_turn *t)
+static void request_transfer(struct lead *l, struct lead_claimant *t)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	bool leads = st->role == RAFT_ROLE_LEADER;
@@ -105,7 +105,7 @@ static bool may_be_fitter(const struct lead *l, const struct raft_ioc_peer *p)
 }
 
 /* An unfit leader waits for the kernel to hand over, but not for ever: the transfer may fail. */
-static bool awaits_transfer(const struct lead *l, const struct lead_turn *t)
+static bool awaits_transfer(const struct lead *l, const struct lead_claimant *t)
 {
 	uint64_t patience_ms = PATIENCE_MS + 2 * l->node.snap.st.election_timeout_ms;
 	const struct raft_ioc_peer *p;
@@ -119,7 +119,7 @@ static bool awaits_transfer(const struct lead *l, const struct lead_turn *t)
 }
 
 /* Return 0 if the service of the last claim counts as stopped, else the ms to wait. */
-static uint32_t stop_delay(struct lead *l, const struct lead_turn *t)
+static uint32_t stop_delay(struct lead *l, const struct lead_claimant *t)
 {
 	uint64_t spent = (raft_clock_ns() - l->log.superseded_at) / RAFT_NS_PER_MS;
 	uint32_t wait = lead_log_wait(l), stopping;
@@ -142,7 +142,7 @@ static uint32_t stop_delay(struct lead *l, const struct lead_turn *t)
 }
 
 /* On a leader with a lease: return 0 if it may claim the service, else the ms to wait. */
-static uint32_t claim_delay(struct lead *l, struct lead_turn *t)
+static uint32_t claim_delay(struct lead *l, struct lead_claimant *t)
 {
 	if (l->obstacle) {
 		lead_state(l, "leads, but cannot start the service");
@@ -180,7 +180,7 @@ static uint32_t claim_delay(struct lead *l, struct lead_turn *t)
  * Claim and start the service if this node may do so now.  Otherwise sleep, but wake up on a new
  * log entry, because the previous holder may have released the service.
  */
-static void try_claim(struct lead *l, struct lead_turn *t)
+static void try_claim(struct lead *l, struct lead_claimant *t)
 {
 	struct pollfd p = { .fd = l->log.fd, .events = POLLIN };
 	int delay = claim_delay(l, t);
@@ -191,12 +191,12 @@ static void try_claim(struct lead *l, struct lead_turn *t)
 		poll(&p, 1, delay ?: lead_tick(&l->node));
 		return;
 	}
-	*t = (struct lead_turn) { };
+	*t = (struct lead_claimant) { };
 	lead_service_start(l, token);
 }
 
 /* Returns CTL_OK, or an exit code if the group has ended. */
-static int await_lease(struct lead *l, struct lead_turn *t)
+static int await_lease(struct lead *l, struct lead_claimant *t)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	int ret, ms = lead_tick(&l->node);
@@ -227,7 +227,7 @@ static const char *find_obstacle(const struct lead *l, int read_error)
  * Run one iteration of the keeper's loop while this node is a standby.  Returns the keeper's exit
  * code, or LEAD_AGAIN to continue.
  */
-int lead_turn_step(struct lead *l, struct lead_turn *t)
+int lead_claim_step(struct lead *l, struct lead_claimant *t)
 {
 	bool leased, changed;
 	int read_error;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * turn.h - how the writers of a node share the room for pending proposals.
+ * share.h - how the writers of a node share the room for pending proposals.
  */
-#ifndef _RAFT_TURN_H
-#define _RAFT_TURN_H
+#ifndef _RAFT_SHARE_H
+#define _RAFT_SHARE_H
 
 #include <linux/list.h>
 #include <linux/types.h>
@@ -74,4 +74,4 @@ struct raft_tickets {
 bool raft_ticket_poll(struct raft_requests *rq, struct raft_ticket *t);
 void raft_ticket_return(struct raft_requests *rq, struct raft_ticket *t);
 
-#endif /* _RAFT_TURN_H */
+#endif /* _RAFT_SHARE_H */

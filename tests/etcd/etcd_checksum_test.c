@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * etcd_seal_test.c - each check of the store notices its kind of damage before the store is used.
+ * etcd_checksum_test.c - each check of the store notices its damage before the store is used.
  */
 #include <sys/wait.h>
 #include <unistd.h>
@@ -140,7 +140,7 @@ static void flip(void *byte)
 static void lose_version(void)
 {
 	s.sum++;
-	store_seal(&s);
+	store_update_checksum(&s);
 }
 
 static bool is_child(void)
@@ -172,7 +172,7 @@ static bool child_found(const char *what)
 #define FINDS(what, damage, use) do {				\
 	if (is_child()) {					\
 		damage;						\
-		turn_number++;					\
+		iteration_number++;					\
 		use;						\
 		_exit(0);					\
 	}							\
