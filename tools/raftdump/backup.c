@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive.h"
+#include "backup_chain.h"
 #include "raftdump.h"
 
 /* A pipe is assumed to hold a backup, because logs and snapshots need a seekable file. */
@@ -66,17 +66,17 @@ static void header_json(struct raft_json *j, const struct backup_info *info)
 	raft_json_u64(j, "commands", info->commands);
 }
 
-static int dump_json(struct archive_chain *chain, const char *path, struct raft_json *j)
+static int dump_json(struct backup_chain *chain, const char *path, struct raft_json *j)
 {
 	const struct backup_reader *r = &chain->all;
-	int err = archive_read_header(chain, path);
+	int err = backup_chain_read_header(chain, path);
 
 	raft_json_init(j, stdout);
 	raft_json_open(j, NULL, '{');
 	if (!err) {
 		header_json(j, &r->info);
 		raft_json_open(j, "entries", '[');
-		err = archive_read_body(chain);
+		err = backup_chain_read_body(chain);
 		raft_json_close(j, ']');
 	}
 	raft_json_str(j, "backup", !err ? "whole" : err == -EILSEQ ? "damaged" : "unreadable");
@@ -87,11 +87,11 @@ static int dump_json(struct archive_chain *chain, const char *path, struct raft_
 	return err;
 }
 
-static int dump_text(struct archive_chain *chain, const char *path, FILE *out)
+static int dump_text(struct backup_chain *chain, const char *path, FILE *out)
 {
 	const struct backup_reader *r = &chain->all;
-	int err = archive_read_header(chain, path);
-	char first[ARCHIVE_NAME_LEN];
+	int err = backup_chain_read_header(chain, path);
+	char first[BACKUP_NAME_LEN];
 
 	if (!err) {
 		fputs("backup of ", out);
@@ -104,8 +104,8 @@ static int dump_text(struct archive_chain *chain, const char *path, FILE *out)
 			r->info.commands == 1 ? "" : "s");
 		if (chain->n_links)
 			fprintf(out, "%zu files, from %s\n", chain->n_links,
-				archive_name_format(&chain->links[chain->n_links - 1].name, first));
-		err = archive_read_body(chain);
+				backup_name_format(&chain->links[chain->n_links - 1].name, first));
+		err = backup_chain_read_body(chain);
 	}
 	fprintf(out, "%s\n", err ? r->why : "whole");
 	return err;
@@ -113,7 +113,7 @@ static int dump_text(struct archive_chain *chain, const char *path, FILE *out)
 
 int backup_dump(struct dump *d, const char *path)
 {
-	struct archive_chain chain = {
+	struct backup_chain chain = {
 		.all = { .in = fdopen(d->fd, "r"), .command = print_command, .arg = d } };
 	int err;
 
@@ -123,7 +123,7 @@ int backup_dump(struct dump *d, const char *path)
 	}
 	err = d->json ? dump_json(&chain, path, &d->j) :
 			dump_text(&chain, path, d->raw ? stderr : stdout);
-	archive_chain_free(&chain);
+	backup_chain_free(&chain);
 	if (fflush(stdout) || ferror(stdout)) {
 		perror("raftdump: stdout");
 		return EXIT_TROUBLE;

@@ -130,15 +130,15 @@ static int backup_to_file(struct backup_job *job, const char *group, const char 
 
 static int backup_to_folder(struct backup_job *job, const char *group, const char *path)
 {
-	struct backup_folder folder;
+	struct backup_append folder;
 	struct ctl_snapshot snap;
 	int code = ctl_snapshot(job->device, group, &snap);
 
 	if (code)
 		return code;
-	code = backup_folder_open(&folder, path, job, snap.st.snapshot_bytes) ?:
-	       take(job, group, path) ?: backup_folder_commit(&folder, &job->info);
-	backup_folder_close(&folder);
+	code = backup_append_open(&folder, path, job, snap.st.snapshot_bytes) ?:
+	       take(job, group, path) ?: backup_append_commit(&folder, &job->info);
+	backup_append_close(&folder);
 	if (code)
 		return code;
 	ctl_changed();
@@ -154,14 +154,14 @@ static int backup_to_folder(struct backup_job *job, const char *group, const cha
 static const char *reason_to_refuse(const char *path)
 {
 	const char *slash = strrchr(path, '/');
-	struct archive_name name;
+	struct backup_name name;
 	struct stat st;
 
 	if (!strcmp(path, "-") || stat(path, &st))
 		return NULL;
 	if (S_ISDIR(st.st_mode))
 		return "is a directory: name a file, or add a slash to add a file to it";
-	if (archive_name_parse(slash ? slash + 1 : path, &name))
+	if (backup_name_parse(slash ? slash + 1 : path, &name))
 		return "the folder's later backups may need this file: choose another name";
 	return NULL;
 }

@@ -1,6 +1,6 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * archive.c - the names in a folder of backups, and a reader for a chain of its files.
+ * backup_chain.c - a reader for a chain of backups.
  *
  * A file's number and header give the name of its predecessor, so the reader never lists the
  * folder.  Several chains may thus share a folder and its numbers, as they do in the copy of a
@@ -9,7 +9,7 @@
  * A restore needs the total size and all session ids before the first command.  So one pass reads
  * the headers backwards, and another reads the files forwards.
  */
-#include "archive.h"
+#include "backup_chain.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -17,67 +17,33 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
-
-#define DATE_FORMAT	"%Y-%m-%d_%H-%M-%SZ"
-
-const char *archive_name_format(const struct archive_name *name, char text[ARCHIVE_NAME_LEN])
-{
-	time_t seconds = name->date_ms / 1000;
-	char date[40] = "";
-	struct tm tm;
-
-	if (gmtime_r(&seconds, &tm))
-		strftime(date, sizeof(date), DATE_FORMAT, &tm);
-	snprintf(text, ARCHIVE_NAME_LEN, "%04u_%s.%s", name->number, date,
-		 name->is_full ? "backup" : "commands");
-	return text;
-}
-
-bool archive_name_parse(const char *text, struct archive_name *name)
-{
-	char *rest, again[ARCHIVE_NAME_LEN];
-	unsigned long number = strtoul(text, &rest, 10);
-	struct tm tm = { };
-
-	rest = strptime(rest, "_" DATE_FORMAT, &tm);
-	if (!rest || !number || number > ARCHIVE_NUMBER_MAX)
-		return false;
-	*name = (struct archive_name){ number, timegm(&tm) * 1000ULL, !strcmp(rest, ".backup") };
-	return !strcmp(archive_name_format(name, again), text);
-}
-
-bool archive_name_fits(const struct archive_name *name, const struct backup_info *info)
-{
-	return name->date_ms == info->date_ms && name->is_full == !info->follows_ms;
-}
 
 /* Explain that the file @name has the @problem. */
-static int blame(struct archive_chain *chain, int error, const struct archive_name *name,
+static int blame(struct backup_chain *chain, int error, const struct backup_name *name,
 		 const char *problem)
 {
-	char text[ARCHIVE_NAME_LEN];
+	char text[BACKUP_NAME_LEN];
 
 	snprintf(chain->all.why, sizeof(chain->all.why), "%s: %.180s",
-		 archive_name_format(name, text), problem);
+		 backup_name_format(name, text), problem);
 	return error == -EMEDIUMTYPE ? -EILSEQ : error;
 }
 
-static int refuse(struct archive_chain *chain, int error, const char *why)
+static int refuse(struct backup_chain *chain, int error, const char *why)
 {
 	snprintf(chain->all.why, sizeof(chain->all.why), "%s", why);
 	return error;
 }
 
 /* Open the file @name, and read its header.  It must be of the chain's group, and end at @index. */
-static int open_link(struct archive_chain *chain, const struct archive_name *name, uint64_t index,
+static int open_link(struct backup_chain *chain, const struct backup_name *name, uint64_t index,
 		     struct backup_reader *r)
 {
 	const struct backup_info *all = &chain->all.info, *info = &r->info;
-	char path[PATH_MAX + ARCHIVE_NAME_LEN], text[ARCHIVE_NAME_LEN];
+	char path[PATH_MAX + BACKUP_NAME_LEN], text[BACKUP_NAME_LEN];
 	int err;
 
-	snprintf(path, sizeof(path), "%s/%s", chain->folder, archive_name_format(name, text));
+	snprintf(path, sizeof(path), "%s/%s", chain->folder, backup_name_format(name, text));
 	r->in = fopen(path, "re");
 	if (!r->in)
 		return blame(chain, -errno, name, strerror(errno));
@@ -86,7 +52,7 @@ static int open_link(struct archive_chain *chain, const struct archive_name *nam
 		return blame(chain, err, name, r->why);
 	if (info->group_id != all->group_id || info->history != all->history)
 		return blame(chain, -EILSEQ, name, "it is a backup of another group");
-	if (info->last != index || !archive_name_fits(name, info))
+	if (info->last != index || !backup_name_fits(name, info))
 		return blame(chain, -EILSEQ, name, "it is not the backup that had this name");
 	return 0;
 }
@@ -101,20 +67,20 @@ static void *grow(void *array, size_t n, size_t more, size_t size)
 	return reallocarray(array, room, size);
 }
 
-static int add_link(struct archive_chain *chain, const struct archive_name *name,
+static int add_link(struct backup_chain *chain, const struct backup_name *name,
 		    const struct backup_info *info)
 {
-	struct archive_link *links = grow(chain->links, chain->n_links, 1, sizeof(*links));
+	struct backup_link *links = grow(chain->links, chain->n_links, 1, sizeof(*links));
 
 	if (!links)
 		return refuse(chain, -ENOMEM, "out of memory");
 	chain->links = links;
-	links[chain->n_links++] = (struct archive_link){ *name, info->last, backup_size(info) };
+	links[chain->n_links++] = (struct backup_link){ *name, info->last, backup_size(info) };
 	return 0;
 }
 
 /* Make the chain's header describe the file of @earlier too. */
-static int add_earlier(struct archive_chain *chain, const struct backup_reader *earlier)
+static int add_earlier(struct backup_chain *chain, const struct backup_reader *earlier)
 {
 	struct backup_info *all = &chain->all.info;
 	const struct backup_info *info = &earlier->info;
@@ -137,21 +103,21 @@ static int add_earlier(struct archive_chain *chain, const struct backup_reader *
 	return 0;
 }
 
-static int report_missing(struct archive_chain *chain, const struct archive_name *name)
+static int report_missing(struct backup_chain *chain, const struct backup_name *name)
 {
-	char text[ARCHIVE_NAME_LEN];
+	char text[BACKUP_NAME_LEN];
 
-	*strrchr(archive_name_format(name, text), '.') = '\0';
+	*strrchr(backup_name_format(name, text), '.') = '\0';
 	snprintf(chain->all.why, sizeof(chain->all.why),
 		 "%s.* is missing: put it into the same folder, or use a file from before it",
 		 text);
 	return -EILSEQ;
 }
 
-static int add_predecessor(struct archive_chain *chain)
+static int add_predecessor(struct backup_chain *chain)
 {
 	const struct backup_info *all = &chain->all.info;
-	struct archive_name name = {
+	struct backup_name name = {
 		chain->links[chain->n_links - 1].name.number - 1, all->follows_ms };
 	struct backup_reader r = { };
 	int err;
@@ -190,19 +156,19 @@ static void merge_sessions(struct backup_reader *all)
 	all->info.sessions = n;
 }
 
-static int add_newest(struct archive_chain *chain, const char *path)
+static int add_newest(struct backup_chain *chain, const char *path)
 {
-	struct archive_name name;
+	struct backup_name name;
 
 	chain->folder = strcmp(path, "-") ? realpath(path, NULL) : NULL;
-	if (!chain->folder || !archive_name_parse(strrchr(chain->folder, '/') + 1, &name))
+	if (!chain->folder || !backup_name_parse(strrchr(chain->folder, '/') + 1, &name))
 		return refuse(chain, -EINVAL,
 			      "this file only continues others: give its path, with its original name, in the folder that has them");
 	dirname(chain->folder);
 	return add_link(chain, &name, &chain->all.info);
 }
 
-int archive_read_header(struct archive_chain *chain, const char *path)
+int backup_chain_read_header(struct backup_chain *chain, const char *path)
 {
 	int err = backup_read_header(&chain->all);
 
@@ -238,7 +204,7 @@ static int pass_snapshot(void *arg, const void *data, size_t len)
 	return l->all->snapshot ? l->all->snapshot(l->all->arg, data, len) : 0;
 }
 
-static int read_link(struct archive_chain *chain, const struct archive_link *link)
+static int read_link(struct backup_chain *chain, const struct backup_link *link)
 {
 	struct backup_reader *all = &chain->all;
 	struct link_reader l = {
@@ -257,7 +223,7 @@ static int read_link(struct archive_chain *chain, const struct archive_link *lin
 	return err;
 }
 
-int archive_read_body(struct archive_chain *chain)
+int backup_chain_read_body(struct backup_chain *chain)
 {
 	int err = 0;
 
@@ -268,7 +234,7 @@ int archive_read_body(struct archive_chain *chain)
 	return err;
 }
 
-void archive_chain_free(struct archive_chain *chain)
+void backup_chain_free(struct backup_chain *chain)
 {
 	backup_reader_close(&chain->all);
 	free(chain->links);
