@@ -41,6 +41,7 @@ struct raft_verdict {
  * @results_at: when the results were last compared with a majority, or 0
  * @state_at: the same for the state
  * @stops: how often a replica has been outvoted, or has reported its stop
+ * @suspect: a replica has drifted, and none has been found equal since
  * @left_outvoted: an outvoted replica has ended, and no other has taken its place yet
  */
 struct raft_comparison {
@@ -51,6 +52,7 @@ struct raft_comparison {
 	u64 results_at;
 	u64 state_at;
 	u64 stops;
+	bool suspect;
 	bool left_outvoted;
 };
 
