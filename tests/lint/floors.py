@@ -20,7 +20,7 @@ FLOORS = {
     "kmod": ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
              "format"],
     "tools/etcd": ["", "import", "api", "replica", "store", "net", "codec", "base"],
-    "tools/raftctl": ["", "setup", "status", "lead", "log", "group", "disk", "common"],
+    "tools/raftctl": ["", "setup", "status", "lead", "backups", "log", "group", "disk", "common"],
     "tools/sim": ["", "fuzz", "run", "world", "check", "state", "scenario"],
 }
 CIRCLE = 3

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# backups.sh - the manual's scheduled backups and their copy, on the machines of units.sh. Source it.
+# backups.sh - scheduled backups and their copy, on the machines of machine.sh or units.sh. Source it.
 
 STAMP=/var/lib/raft/demo.backup-done
 
@@ -18,32 +18,32 @@ watch_machines() {
 back_up() { at "$1" 'systemctl start raft-backup@demo'; }
 age() { at "$1" "touch -c -d '$2 ago' $STAMP"; }
 
-# monitor_up: in place of ssh, $TMP/ssh runs the checklist's forced command in the account's home,
-# $TMP/monitor.
+# machine_mount I SOURCE TARGET: machine I has this bind mount from now on, also after a boot.
+machine_mount() {
+	local fstab=$TMP/node$1.fstab
+	[ -s "$fstab" ] || machine_fstab "$TMP/node$1" >"$fstab"
+	echo "$2 $3 none bind,X-mount.mkdir" >>"$fstab"
+	[ ! -e "$TMP/node$1.init" ] || at "$1" "mount -o bind,X-mount.mkdir $2 $3"
+}
+
+# own_backups I: /var/backups of machine I is $TMP/backups<I>.
+own_backups() { mkdir -p "$TMP/backups$1"; machine_mount "$1" "$TMP/backups$1" /var/backups; }
+
+# monitor_up I...: on these machines, ssh runs the forced command of accept-backups in the account's
+# home, $TMP/monitor. It fails while $TMP/monitor/away exists.
 monitor_up() {
-	mkdir -p "$TMP/monitor/files"
+	local i
+	mkdir -p "$TMP"/{monitor/files,keys}
 	install /dev/stdin "$TMP/ssh" <<-SCRIPT
-		#!/bin/sh
-		shift 3
+		#!/bin/sh -e
+		while [ "\$1" != rsync ]; do shift; done
 		cd $TMP/monitor
-		SSH_ORIGINAL_COMMAND="\$*" exec $(example Documentation/operate/checklist.rst 'Back up every night' 2 | cut -d '"' -f 2)
+		[ ! -e away ]
+		SSH_ORIGINAL_COMMAND="\$*" exec $(grep -oP 'command=\\"\K[^\\]+' "$TOP/tools/dist/accept-backups.sh")
 	SCRIPT
-}
-
-# copy_to_monitor: sets up the checklist's nightly copy on machine 1, with the backups in $TMP/local.
-copy_to_monitor() {
-	monitor_up
-	unit_file 1 raft-backup@.service.d/copy.conf "$(example Documentation/operate/checklist.rst 'Back up every night' 3)" \
-		"Environment=RSYNC_RSH=$TMP/ssh DIRECTORY=$TMP/local"
-}
-
-# minute_example GROUP N: prints the Nth example of the section on a backup every minute.
-minute_example() { example Documentation/operate/backup.rst 'A backup every minute' "$2" | sed "s/^node1# //; s/demo/$1/"; }
-
-# minute_files GROUP [LINE...]: saves that section's files on machine 1, with more lines for the service.
-minute_files() {
-	at 1 "$(minute_example "$1" 1)"
-	minute_example "$1" 2 | at 1 "cat >/etc/systemd/system/raft-backup@$1.timer.d/minute.conf"
-	{ minute_example "$1" 3; printf '%s\n' "${@:2}"; } |
-		at 1 "cat >/etc/systemd/system/raft-backup@$1.service.d/copy.conf"
+	touch "$TMP/keys/raft-backup"
+	for i; do
+		machine_mount "$i" "$TMP/ssh" /usr/bin/ssh
+		machine_mount "$i" "$TMP/keys" /root/.ssh
+	done
 }

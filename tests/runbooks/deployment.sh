@@ -19,6 +19,8 @@ WEB=$RAFT_TOOLS/runbook-web
 MEMBERS=(1 2 3) FLOATING=192.0.2.10 SERVER="$WEB serve" LOG_SIZE=4M PAIR=''
 SERVICE="--address $FLOATING/24%eth0 -- $SERVER"
 UNITS='raft@web raft@store raft-lead@web raft-etcd@store raft-backup@web.timer raft-backup@store.timer raft-metrics.timer'
+# A machine has this file only while it has the programs of the last release.
+OF_RELEASE=/usr/local/sbin/history
 # The commands and keys that clients have written, and the highest numbers that they have seen.
 WRITTEN=() next_value=1000 seen_revision=0 seen_token=0
 
@@ -103,7 +105,8 @@ start_programs() {
 	for i in "${MEMBERS[@]}"; do
 		! is_server "$i" || at "$i" "raftctl lead web --enable $SERVICE"
 		at "$i" "echo 'OPTIONS=\"--memory 64M\"' >/etc/default/raft-etcd
-			systemctl -q enable --now $(units_of "$i")"
+			systemctl -q enable --now $(units_of "$i")
+			[ -e $OF_RELEASE ] || for g in web store; do raftctl backup \$g --enable >/dev/null; done"
 	done
 	serves "${MEMBERS[@]}"
 }

@@ -36,9 +36,13 @@ machines_of() {
 	esac
 }
 
+# A case may replace this function.
+takes_backups() { :; }
+
 condition_holds() {
 	case $1 in
-	'' | 'with backups' | 'with metrics') ;;
+	'' | 'with metrics') ;;
+	'with backups') takes_backups "$machine" ;;
 	'with a service') [ "$group" = web ] && is_server "$machine" ;;
 	'without raft-etcd') [ "$group" != store ] ;;
 	'with raft-etcd') [ "$group" = store ] ;;
@@ -127,8 +131,9 @@ after_step() { :; }
 
 # follow PAGE TITLE
 follow() {
-	local script current
-	script=$("$TOP/tests/runbooks/pages.py" script "$PAGES/$1.rst" "$2")
+	local script current page=$PAGES/$1.rst
+	[ -e "$page" ] || page=$PAGES/../$1.rst
+	script=$("$TOP/tests/runbooks/pages.py" script "$page" "$2")
 	echo "=== $2: ${SCOPE[*]}"
 	TOKEN=()
 	watchers_start

@@ -15,6 +15,29 @@ t_upgrade_check() {
 }
 t "the packages refuse to skip a release while a group runs" t_upgrade_check
 
+t_upgrade_check_backups() {
+	local old="PATH=$TMP/old:\$PATH" file
+	machines 1
+	install -D /dev/stdin "$TMP/old/raftctl" <<<$'#!/bin/sh\necho "raftctl 0.13+20270108.120000.g9cf9ced9, interface version 7"'
+	upgrade_check "$old"
+	at 1 'systemctl enable raft-backup@demo.timer'
+	fails_with 'wants/raft-backup@demo.timer' upgrade_check "$old"
+	# The message has the commands of the release notes.
+	is "$(grep -oP '^     \K\S.*' "$TMP/failure" | sed 's/NAME/demo/g; s,DIRECTORY,/mnt/backup,; s/DAYS/8/; s/MACHINE/monitor/' |
+		grep -cxFf <(sed -n 's/^ *# //p' "$TOP/Documentation/releases.rst"))" 7 "the printed commands"
+	upgrade_check
+	at 1 'echo days = 8 >/etc/raft/demo.backups'
+	upgrade_check "$old"
+	for file in raft-backup@{.service.d/copy.conf,web.timer.d/minute.conf,.service}; do
+		install -D /dev/null "$TMP/node1.units/$file"
+		fails_with "$file" upgrade_check "$old"
+		upgrade_check
+		rm "$TMP/node1.units/$file"
+	done
+	upgrade_check "$old"
+}
+t "the packages refuse to stop the backups of 0.13, but let later versions have drop-ins" t_upgrade_check_backups
+
 # Real apt and dpkg in a root of their own, with empty packages.
 t_upgrade_apt() {
 	local command root=$TMP/root new old=0.9+20261229.120000.g897be471

@@ -12,40 +12,92 @@ restores() {
 		http://127.0.0.1:12379/v3/kv/range | grep -oP '"key":"\K\d+' | xargs)" "${WRITTEN[*]}" "the keys in $1"
 	at 3 'systemctl stop trial; raftctl leave trial --force >/dev/null; rm -r /var/lib/raft/trial.left-*'
 }
-# copies PATTERN: lists these files of "store" on monitor with their times, the newest last.
-copies() { find "$TMP"/monitor/files/store-* -name "$1" -printf '%T@ %p\n' | sort -n; }
-newest_copy() { copies "$1" | tail -n 1 | cut -d' ' -f2; }
-nightly_copy_is_current() { restores "$(newest_copy 'store.???.backup')"; }
+# copies I PATTERN: lists these files in monitor's copy of machine I's "store", the newest last.
+copies() { find "$TMP"/monitor/files/store-*-node"$1" -name "$2" -printf '%T@ %p\n' | sort -n | cut -d' ' -f2; }
+all_files() { find "$TMP"/{monitor,storage,node?/root/var/backups/raft} -type f ! -name '.*' | sort; }
+old_example() { TOP=$RELEASED_MANUAL example "operate/$1.rst" "${@:2}"; }
+
+# The three set-ups of 0.13, from its manual. Machine 1 has the nightly backup and its copy, machine 2
+# that of every minute, and machine 3 other storage. Machine 1 also has its own unit for the firewall.
+set_up_as_released() {
+	local i
+	monitor_up 1 2
+	for i in 1 2; do unit_file $i raft-backup@.service.d/copy.conf "$(old_example checklist 'Back up every night' 3)"; done
+	mkdir -p "$TMP/storage" /mnt/backup
+	unit_file 3 mnt-backup.mount '[Mount]' "What=$TMP/storage" Options=bind
+	for i in web store; do
+		unit_file 2 "raft-backup@$i.timer.d/minute.conf" "$(old_example backup 'A backup every minute' 2)"
+		unit_file 2 "raft-backup@$i.service.d/copy.conf" "$(old_example backup 'A backup every minute' 3)"
+		at 2 "$(old_example backup 'A backup every minute' 4 | sed "s/^node1# //; s/demo/$i/")"
+		unit_file 3 "raft-backup@$i.service.d/override.conf" "$(old_example backup 'Use other storage' 1)"
+	done
+	for i in 1 3; do at $i 'systemctl start raft-backup@{web,store}'; done
+	echo 'table inet raft {}' >/etc/nftables-raft.conf
+	unit_file 1 raft-firewall.service "$(old_example checklist 'The firewall' 2)"
+	at 1 'systemctl -q enable --now raft-firewall'
+}
+
+# The choices in the release notes' steps for the backups. OTHER_STORAGE names a machine, and OPTIONS has those of each.
+declare -A OPTIONS=()
+prepare_backups() {
+	after_step() {
+		WHO['that machine if it had another DIRECTORY']=$(matching "$current" echo "${OTHER_STORAGE:-}")
+		CHOICE['--days 8 --copy raft-backup@monitor:']=${OPTIONS[$current]:-}
+		[[ $1 != 3 || -z ${OPTIONS[$current]:-} ]] || at "$current" 'raftctl status store' | grep 'backups on this machine have stopped'
+	}
+}
 
 prepare_way_back() {
 	prepare_change raft "$TO_RELEASED_TOOLS" "$TO_RELEASED_MODULE" '--allow-downgrades ./*_0.13*.deb'
 	runs_released() { at "$1" 'ls -d /sys/class/raft_released/{web,store}'; }
 	substitute 'raftctl --version' runs_released "the released module has both groups"
-	# No write may follow the last step, whose backup must have them all.
-	after_step() { [ "$1" != 8 ] || ONLINE=''; }
+	WHO=(['each machine with the firewall']='1 2' [monitor]=3 ['each machine with backups']='1 2 3')
+	example Documentation/operate/checklist.rst 'Set up alerts' 2 | install -D /dev/stdin /etc/prometheus/prometheus.yml
+	# No write may follow the last backups, which must have them all.
+	after_step() { [ "$1" != 11 ] || ONLINE=''; }
 }
 
 t_upgrade() {
+	local i file OTHER_STORAGE=3
+	OPTIONS=([1]='--every day --copy raft-backup@monitor:' [2]='--days 8 --copy raft-backup@monitor:' [3]='--every day')
 	deploy_released
-	monitor_up
-	unit_file 1 raft-backup@.service.d/copy.conf "$(example Documentation/operate/checklist.rst 'Back up every night' 3)" \
-		"Environment=RSYNC_RSH=$TMP/ssh"
-	at 1 'systemctl start raft-backup@{web,store}'
+	set_up_as_released
+	all_files >"$TMP/old-files"
 
 	prepare_upgrade
+	for i in 1 2 3; do
+		fails_with 'would stop the backups' install_packages $i
+		at $i "test -e $OF_RELEASE; systemctl start raft-backup@store"
+	done
+	prepare_backups
+	follow releases 'Backups that 0.13 has set up'
+	after_step() { :; }
 	follow upgrade 'Upgrade the machines'
-	at 1 'systemctl start raft-backup@store'
-	nightly_copy_is_current
+	for i in 1 2 3; do at $i 'raftctl backup store --enable'; done
+	is "$(output comm -23 "$TMP/old-files" <(all_files))" "" "the files of 0.13 that are gone"
+	is "$(find "$TMP/monitor/files" -mindepth 1 -maxdepth 1 | wc -l)" 4 "the folders of the copies"
+	for file in "$TMP"/monitor/files/store-* "$TMP/storage/store"; do restores "$file"; done
+	file=$(copies 2 '*Z.commands' | tail -n 1)
+	"$RAFT_TOOLS/raftdump" --raw "$file" >"$TMP/commands"
+	at 2 'systemctl -q enable --now raft-firewall'
 
 	prepare_way_back
-	PAGES=${PAGES%/runbooks}
 	follow releases 'Back to 0.13'
-	PAGES+=/runbooks
-	nightly_copy_is_current
+	at 3 "raftdump --raw $file" | cmp - "$TMP/commands"
+	for file in "$(copies 1 'store.???.backup' | tail -n 1)" "$(copies 2 '*Z.*' | tail -n 1)" "$TMP"/storage/store.???.backup; do
+		restores "$file"
+	done
+	at 2 'systemctl show -P TimersCalendar raft-backup@store.timer' | grep -F '*-*-* *:*:00 ;'
+	for i in 1 2; do at $i 'systemctl restart raft-firewall; test -e /etc/systemd/system/multi-user.target.wants/raft-firewall.service'; done
+	grep -F 'alerts.yml, machines.yml]' /etc/prometheus/prometheus.yml
+	is "$(grep -oP '(^groups|alert): ?\K\w*' /etc/prometheus/machines.yml | xargs)" RaftMachineDown "the rule for machines"
 
 	prepare_upgrade
+	prepare_backups
+	follow releases 'Backups that 0.13 has set up'
+	after_step() { :; }
 	follow upgrade 'Upgrade the machines'
 	until_true rmmod raft_released
 	verify
 }
-t "rolling upgrade from the last release, the way back, and forward again" t_upgrade
+t "the last release's three kinds of backup through a rolling upgrade, the way back, and forward again" t_upgrade

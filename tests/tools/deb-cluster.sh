@@ -116,11 +116,11 @@ must "node4 commits" writes 4 replaced
 must "three voters have every command again" all_have_everything 2 3 4
 
 must "node3: backup" on_guests 3 'raftctl backup demo demo.backup'
-must "node4: the nightly backup is off by default, and works" on_guests 4 '
+must "node4: scheduled backups are off by default, and work" on_guests 4 '
 	[ "$(systemctl is-enabled raft-backup@demo.timer)" = disabled ]
-	systemctl enable --now raft-backup@demo.timer
+	raftctl backup demo --enable
 	systemctl start raft-backup@demo.service
-	cp /var/backups/raft/demo.*.backup nightly.backup'
+	cp -r /var/backups/raft/demo scheduled.backups'
 power_cut 2 3 4
 rm "$tmp"/disk? "$shared/token"
 must "all are destroyed, and three new machines install the packages" new_machines 1 2 3
@@ -128,9 +128,9 @@ must "node1: restore" on_guests 1 'raftctl restore demo demo.backup >new-token'
 must "node2 and node3: join the restored group" on_guests '2 3' 'raftctl join demo node1 --token-file new-token'
 must "the restored group commits" writes 2 restored
 must "three new voters have every acknowledged command" all_have_everything 1 2 3
-must "the nightly backup is complete too" on_guests 3 '
-	raftctl restore nightly nightly.backup
-	diff <(raftctl tail nightly --no-follow) <(raftctl tail demo --no-follow | grep -v ^restored)'
+must "the scheduled backups are complete too" on_guests 3 '
+	raftctl restore scheduled scheduled.backups
+	diff <(raftctl tail scheduled --no-follow) <(raftctl tail demo --no-follow | grep -v ^restored)'
 
 must "a group with a witness" on_guests 1 'raftctl create small --log-size 1M >small-token'
 must "... which joins" on_guests 2 'raftctl join small node1 --witness <small-token'

@@ -39,10 +39,10 @@ tools() {
 	put 644 uapi/linux/raft.h "$PREFIX/include/linux/"
 	for file in tools/{raftctl,raftdump}/*.[458]; do put 644 "$file" "$MANDIR/man${file##*.}/"; done
 	for file in raft@.service raft-lead@.service raft-wait-leader@.service raft-leader@.target raft.target \
-		raft-metrics.service raft-metrics.timer raft-backup@.service raft-backup@.timer; do
+		raft-metrics.service raft-metrics.timer raft-backup@.service raft-backup@.timer raft-firewall.service; do
 		put 644 $dist/systemd/$file "$units/"
 	done
-	put 755 $dist/systemd/backup-days.sh "$PREFIX/share/raft/"
+	put 755 $dist/accept-backups.sh "$PREFIX/share/raft/accept-backups"
 	put 644 $dist/systemd/raft.modules-load.conf "$PREFIX/lib/modules-load.d/raft.conf"
 	put 644 $dist/dracut/raft.conf "$PREFIX/lib/dracut/dracut.conf.d/"
 	put 644 $dist/udev/60-raft.rules "$PREFIX/lib/udev/rules.d/"

@@ -58,7 +58,7 @@ static bool is_history(const char *name)
 
 static bool is_day(const char *name)
 {
-	return !fnmatch("[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]", name, 0);
+	return !fnmatch(BACKUP_DAY_PATTERN, name, 0);
 }
 
 static int add_history(struct backup_list *list, const char *name)
@@ -153,4 +153,15 @@ const char *backup_list_path(const struct backup_list *list, size_t i, char path
 	snprintf(path, PATH_MAX, "%s%s%s%s%s", list->folder, has_slash ? "" : "/", file->day,
 		 *file->day ? "/" : "", backup_name_format(&file->name, text));
 	return path;
+}
+
+int backup_list_header(const struct backup_list *list, size_t i, struct backup_info *info)
+{
+	char path[PATH_MAX];
+	struct backup_reader r = { .in = fopen(backup_list_path(list, i, path), "re") };
+	int err = r.in ? backup_read_header(&r) : -errno;
+
+	*info = r.info;
+	backup_reader_close(&r);
+	return err;
 }

@@ -15,6 +15,7 @@
 
 #include "backup_format.h"
 
+#define BACKUP_DAY_PATTERN	"[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]"
 #define BACKUP_DAY_LEN		11
 #define BACKUP_HISTORY_LEN	(RAFT_NAME_LEN + 48)
 #define BACKUP_NAME_LEN		64
@@ -32,6 +33,11 @@ bool backup_name_parse(const char *text, struct backup_name *name);
 const char *backup_name_format(const struct backup_name *name, char text[BACKUP_NAME_LEN]);
 /* Could the backup with the header @info have been given this name? */
 bool backup_name_fits(const struct backup_name *name, const struct backup_info *info);
+
+static inline bool backup_same_history(const struct backup_info *a, const struct backup_info *b)
+{
+	return a->group_id == b->group_id && a->history == b->history;
+}
 
 /* Name the subfolder for the group and history of @info. */
 const char *backup_history_format(const struct backup_info *info, char text[BACKUP_HISTORY_LEN]);
@@ -67,5 +73,7 @@ int backup_list_read(struct backup_list *list, const char *folder);
 void backup_list_free(struct backup_list *list);
 /* Return the path of @list->files[@i]. */
 const char *backup_list_path(const struct backup_list *list, size_t i, char path[PATH_MAX]);
+/* Read the header of that file.  Returns 0 or an error of backup_read_header(). */
+int backup_list_header(const struct backup_list *list, size_t i, struct backup_info *info);
 
 #endif /* _RAFT_BACKUP_FOLDER_H */

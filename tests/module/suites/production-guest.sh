@@ -247,13 +247,15 @@ check_result() {
 	on 2 'nft delete table inet raft'
 	holds "the stranger is heard without the rules" hears_stranger 2
 
-	# Waiting for the night would take too long, because the floating address's check runs every second.
-	for i in demo web store total; do holds "the timer of $i is set" on 1 "systemctl -q is-active raft-backup@$i.timer"; done
-	on 1 'systemctl start raft-backup@{demo,store,total}'
-	for group in demo store total; do
-		holds "monitor has the newest backup of $group" \
-			cmp "$DISK/root1/var/backups/raft/$group.Tue.backup" "$DISK/root4/home/raft-backup/files/$group"-*/"$group.Tue.backup"
+	for group in demo web store total; do
+		holds "the timer of $group is set" on 1 "systemctl -q is-active raft-backup@$group.timer"
+		holds "monitor has the newest backups of $group" on 1 "systemctl start raft-backup@$group"
+		holds "they are node1's" diff -rx '.*' -x '*.lead' -x raft-etcd "$DISK/root1/var/backups/raft/$group" "$COPIES/$group"-*
 	done
+	holds "status shows them" on 1 'raftctl status demo | grep "backups  on this machine: newest .* s ago, since .*, copied .* s ago"'
+	holds "accept-backups takes a quoted key again" on 4 "/usr/share/raft/accept-backups 'ssh-ed25519 $public_key root@node1'"
+	holds "but no other text" fails on 4 '/usr/share/raft/accept-backups ssh-ed25519 AAAA...'
+	holds "the account has one key" prints 1 on 4 'wc -l </home/raft-backup/.ssh/authorized_keys'
 	holds "node1's key opens no shell" fails on 1 'ssh -i /root/.ssh/raft-backup raft-backup@monitor id'
 	sleep 30
 	holds "no alert fires" prints '' alerts firing
@@ -262,8 +264,8 @@ check_result() {
 	holds "a backup fails without its copy" fails on 1 'systemctl start raft-backup@demo'
 	on 3 'systemctl stop prometheus-node-exporter'
 	sleep 50
-	holds "the failed copy raises an alert" prints RaftBackupFailed alerts firing
-	holds "the silent machine is about to raise one" grep -w MachineDown <(alerts pending)
+	holds "the failed copy and the silent machine are about to raise alerts" \
+		grep 'RaftBackupFailed.*RaftMachineDown' <(alerts pending)
 	on 4 'systemctl start ssh'
 	on 3 'systemctl start prometheus-node-exporter'
 }
@@ -287,7 +289,7 @@ t_production() {
 
 	secure_store
 	check_copies
-	save_store_every_minute
+	write_late_key
 	lose_all_nodes
 	prepare_restore
 	follow all-new 'Restore the groups'
@@ -302,7 +304,7 @@ t_production() {
 }
 
 if [ "${1:-}" = inside ]; then inside "$2"; fi
-# The page shows the name of a Tuesday's backup.
-date -s 'next Tuesday 10:00' >/dev/null
+# No day may end during the test.
+date -s 'tomorrow 10:00' >/dev/null
 t '"Before production" works as printed, and its result survives a reboot and the loss of all nodes' t_production 4
 tests_done

@@ -7,9 +7,6 @@
 # shellcheck source=tests/runbooks/operator.sh
 . "$TOP/tests/runbooks/operator.sh"
 
-# shellcheck source=tests/module/backups.sh
-. "$TOP/tests/module/backups.sh"
-
 COPIES=$DISK/root4/home/raft-backup/files
 SSH='ssh -i /root/.ssh/raft-backup -o StrictHostKeyChecking=accept-new'
 ETCDCTL='etcdctl --user "$(cat /etc/raft/demo.password)" --endpoints https://192.0.2.1:2379 --cacert /etc/raft/ca.crt'
@@ -18,6 +15,7 @@ ETCDCTL+=' --cert /etc/raft/client.crt --key /etc/raft/client.key'
 systemd_on() { on "$@"; }
 at() { on "$@"; }
 is_server() { :; }
+takes_backups() { [ "$1" = 1 ]; }
 # Nobody is served until the runbook has ended, so no client watches the interruption.
 note_time() { :; }
 watchers_start() { :; }
@@ -52,10 +50,9 @@ check_copies() {
 	holds "monitor has no password and no key" has_no_secrets
 }
 
-# Only the backup of every minute gets the key "late".
-save_store_every_minute() {
-	minute_files store
-	on 1 "set -e; $(minute_example store 4); $ETCDCTL put late minute"
+# Only the timer's own run saves this key.
+write_late_key() {
+	on 1 "$ETCDCTL put late minute"
 	sleep 70
 }
 
@@ -64,7 +61,6 @@ copy_sums() { find "$COPIES" -type f ! -name '.*' -exec cksum {} +; }
 lose_all_nodes() {
 	local i
 	heading 'All nodes are lost, and the newest copy of demo is of an empty group'
-	copy_sums >"$TMP/copies"
 	old_password=$(<"$DISK/root1/etc/raft/demo.password")
 	for i in 1 2 3; do on $i 'systemctl poweroff' || :; done
 	for i in 1 2 3; do
@@ -74,8 +70,9 @@ lose_all_nodes() {
 		machine_install $i
 		switch_on $i
 	done
+	copy_sums >"$TMP/copies"
 	on 4 'set -e; folder=/home/raft-backup/files/demo-empty-node1; install -d -o raft-backup $folder
-		raftctl create demo --log-size 1M --force; raftctl backup demo $folder/demo.Tue.backup; raftctl leave demo --force' >/dev/null
+		raftctl create demo --log-size 1M --force; raftctl backup demo $folder/$(date +%F)/; raftctl leave demo --force' >/dev/null
 }
 
 # checklist TITLES [STEPS]: repeats those sections of "Before production" on the current machine, or only the
@@ -91,13 +88,12 @@ install_programs() {
 }
 new_secrets() { [ "$1" != 3 ] || make_secrets; }
 set_up_firewall() { checklist 'The firewall'; }
-save_copy_conf() { checklist 'Back up every night' 'raft-backup@\.service\.d'; }
 
 # Prints the folder whose copy of that group has the highest index.
 chosen_folder() {
-	local file
-	for file in "$COPIES/$1"-*/*.backup; do
-		echo "$("$RAFT_TOOLS/raftdump" --check "$file" | grep -oP 'up to index \K\d+') $(basename "${file%/*}")"
+	local folder
+	for folder in "$COPIES/$1"-*; do
+		echo "$("$RAFT_TOOLS/raftdump" --check "$folder" | grep -oP 'up to index \K\d+') ${folder##*/}"
 	done | sort -n | tail -n 1 | cut -d' ' -f2
 }
 
@@ -111,9 +107,6 @@ prepare_restore() {
 	HAND=([1]=install_programs [7]=new_secrets)
 	substitute 'scp -p node1:/etc/raft/web.lead /etc/raft/' scp_from_node1 "cp between the machines' folders"
 	substitute 'scp -p node1:/etc/default/raft-etcd /etc/default/' scp_from_node1 "the same"
-	command=$(grep -oP '# \Kcd /home/raft-backup/files/FOLDER.*' "$PAGES/all-new.rst")
-	on 4 "${command/FOLDER/$(chosen_folder store)}" 2>&1 | tee "$TMP/newest"
-	CHOICE[store/store.Tue.backup]=store/$(grep -oP '^raftdump --check \K.*commands$' "$TMP/newest")
 	command=$(grep -oP '# \Krsync .*' "$PAGES/all-new.rst")
 	for group in "${SCOPE[@]}"; do SUBSTITUTE[${command//demo/$group}]=fetch_chosen; done
 	# The operator pastes the new key, and starts the state machine wherever a step starts raft-etcd.
@@ -129,8 +122,8 @@ prepare_restore() {
 }
 
 prepare_protection() {
-	HAND=([1]=set_up_firewall [4]=save_copy_conf)
-	after_step() { [ "$1" != 5 ] || sleep 60; }
+	HAND=([1]=set_up_firewall)
+	after_step() { [ "$1" != 4 ] || sleep 60; }
 }
 
 check_new_machines() {

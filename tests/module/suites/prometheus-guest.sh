@@ -57,7 +57,6 @@ t_prometheus() {
 		block 'Serve the etcd API' 2
 		echo "  - {job_name: etcd, static_configs: [{targets: ['127.0.0.1:2379']}]}"
 	} >"$TMP/prometheus.yml"
-	block 'Set up alerts' 3 >"$TMP/machines.yml"
 	# The quota is so small that this etcd is full from the start.
 	ns 4 "$PACKAGES/usr/bin/etcd" --data-dir "$TMP/etcd" --quota-backend-bytes 16384 &>"$TMP/etcd.log" &
 	ns 4 "$PACKAGES/usr/bin/prometheus" --config.file "$TMP/prometheus.yml" --storage.tsdb.path "$TMP/tsdb" &

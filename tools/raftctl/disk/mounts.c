@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mounts.c - keeps a node's new files out of a mount point whose file system is not mounted.
+ * mounts.c - keeps new files out of a mount point whose file system is not mounted.
  *
  * The group's systemd unit would mount the file system later, and so hide the files. raftctl does
  * not mount it either: the operator may be repairing the disk, and another group may be using files
- * in the directory underneath.
+ * in the directory underneath.  Only the storage for backups is mounted on demand.
  */
 #include "disk.h"
 
@@ -117,4 +117,20 @@ int mounts_check(const struct raft_conf *conf, const char *log)
 	if (!*conf->snapshots || raft_conf_snapshots(conf, conf->node, log, 0, snapshot, PATH_MAX))
 		return CTL_OK;
 	return path_check(conf->name, snapshot);
+}
+
+int mounts_start(const char *name, const char *folder)
+{
+	char text[CTL_SYSTEMCTL_TEXT], path[PATH_MAX], *rest;
+	struct mount_unit m;
+
+	if (!ctl_systemd_runs())
+		return CTL_OK;
+	snprintf(path, sizeof(path), "%s/file", folder);
+	for (rest = mounts_show(path, text); rest;) {
+		m = mount_parse(&rest);
+		if (mount_is_missing(&m) && !ctl_systemctl_unit(name, "start", m.id, NULL))
+			return CTL_FAILED;
+	}
+	return CTL_OK;
 }

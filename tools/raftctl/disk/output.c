@@ -92,7 +92,7 @@ int output_write(const struct output *out, const void *buf, size_t len)
  * Keep the old file as PATH.kept-N, with a hard link. On a file system without hard links, such as
  * FAT, rename the file instead. PATH is then missing for a moment.
  */
-int output_keep(const char *path, char kept[PATH_MAX])
+static int output_keep(const char *path, char kept[PATH_MAX])
 {
 	struct stat st;
 	int n = 0;

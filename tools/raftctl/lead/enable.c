@@ -91,8 +91,8 @@ int lead_enable(struct lead *l, const struct lead_options *opt)
 	if (!code) {
 		lead_pgrep_warn_unit(l);
 		lead_conflict_warn(l);
-		lead_saved_read(lead_saved_path(l->node.name), &saved);
-		lead_saved_read(lead_running_path(l->node.name), &running);
+		ctl_saved_read(lead_saved_path(l->node.name), &saved);
+		ctl_saved_read(lead_running_path(l->node.name), &running);
 		/*
 		 * Survive a hangup: the operator may be logged in through the floating address,
 		 * which goes away when the service stops.

@@ -15,9 +15,7 @@
 #include <unistd.h>
 
 #include "../disk/disk.h"
-#include "text_file.h"
 
-#define FILE_BYTES_MAX	(2 << 20)	/* as much as a command line */
 #define PLAIN	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_"
 
 const char *lead_saved_path(const char *name)
@@ -52,23 +50,6 @@ void lead_saved_note_running(const char *name, const char *text)
 		ctl_warn("%s: %s", path, strerror(-err));
 }
 
-/* Returns 0 with the allocated @text, or a negative errno with NULL. */
-int lead_saved_read(const char *path, char **text)
-{
-	char *all = malloc(FILE_BYTES_MAX + 1);
-	struct raft_text_file file;
-	ssize_t len = all ? raft_text_read(path, all, FILE_BYTES_MAX + 1, &file) : -ENOMEM;
-
-	/* Root runs the commands in this file, so refuse it if any other user can modify it. */
-	if (len >= 0 && (file.st.st_uid || file.st.st_mode & 022))
-		len = -EPERM;
-	*text = len > 0 ? strdup(all) : NULL;
-	free(all);
-	if (len <= 0)
-		return len ?: -EINVAL;
-	return *text ? 0 : -ENOMEM;
-}
-
 static int read_failed(const char *path, int error)
 {
 	const char *why = strerror(-error);
@@ -83,26 +64,6 @@ static int read_failed(const char *path, int error)
 	return error == -EPERM || error == -EINVAL ? CTL_USAGE : CTL_FAILED;
 }
 
-/* Drop the blanks that an editor has left, but not one that is escaped for the shell. */
-static void trim_end(char *value)
-{
-	size_t len = strlen(value);
-
-	while (len > 1 && strchr(" \t", value[len - 1]) && value[len - 2] != '\\')
-		value[--len] = '\0';
-}
-
-/* As strsep(), for lines that end with LF, CRLF or CR. */
-static char *line_take(char **text)
-{
-	bool crlf = !strncmp(*text + strcspn(*text, "\r\n"), "\r\n", 2);
-	char *line = strsep(text, "\r\n");
-
-	if (crlf)
-		++*text;
-	return line;
-}
-
 static int argument_add(struct lead *l, char *word)
 {
 	size_t n = 0;
@@ -111,7 +72,7 @@ static int argument_add(struct lead *l, char *word)
 		n++;
 	/* Trim only the program name: trailing blanks in arguments may be intentional. */
 	if (!n && access(word, F_OK))
-		trim_end(word);
+		ctl_saved_trim(word);
 	l->command = reallocarray(l->command, n + 2, sizeof(*l->command));
 	if (!l->command)
 		return ctl_usage("out of memory");
@@ -135,7 +96,7 @@ static int line_parse(struct lead *l, struct lead_options *opt, char *line)
 	if (line && !strcmp(name, "argument"))
 		return argument_add(l, line);
 	if (line)
-		trim_end(line);
+		ctl_saved_trim(line);
 	return lead_option_set(l, opt, name, line);
 }
 
@@ -153,14 +114,14 @@ int lead_saved_load(struct lead *l, struct lead_options *opt)
 	 */
 	if (opt->action == LEAD_CLEANUP && !access(lead_running_path(opt->group), F_OK))
 		path = lead_running_path(opt->group);
-	ret = lead_saved_read(path, &opt->text);
+	ret = ctl_saved_read(path, &opt->text);
 	if (ret)
 		return read_failed(path, ret);
 	text = strdup(opt->text);
 	if (!text)
 		return ctl_usage("out of memory");
 	for (number = 1; text; number++) {
-		if (line_parse(l, opt, line_take(&text))) {
+		if (line_parse(l, opt, ctl_saved_line(&text))) {
 			ctl_warn("%s:%u: expected OPTION = VALUE, as in raftctl help lead", path,
 				 number);
 			return CTL_USAGE;
@@ -228,7 +189,7 @@ int lead_saved_show(const struct lead *l, const struct lead_options *opt)
 	unsigned int i;
 	char *running;
 
-	if (!lead_saved_read(lead_running_path(opt->group), &running) && strcmp(running, opt->text))
+	if (!ctl_saved_read(lead_running_path(opt->group), &running) && strcmp(running, opt->text))
 		ctl_warn("%s has changed since the service's start: this command applies it",
 			 lead_saved_path(opt->group));
 	free(running);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../backups/backups.h"
 #include "../lead/lead.h"
 
 enum unit { KEEPER, ETCD, BACKUP_TIMER, BACKUP, WAITER, NODE, UNITS };
@@ -171,8 +172,7 @@ int leave_units_disable(const struct leave *l)
 		if (!unit_disable(l, unit))
 			return CTL_FAILED;
 	}
-	snprintf(marker, sizeof(marker), "/run/raft/%s.backup-failed", l->name);
-	unlink(marker);
+	backups_report_forget(l->name);
 	ctl_service_forget(l->name, l->conf.node);
 	return CTL_OK;
 }

@@ -5,6 +5,7 @@
 #ifndef _RAFTCTL_STATUS_H
 #define _RAFTCTL_STATUS_H
 
+#include "../backups/backups.h"
 #include "../group/group.h"
 #include "../lead/lead.h"
 

@@ -55,9 +55,9 @@ t_backup_one_drifted() {
 	ctl 2 backup g "$TMP/sound"
 	is_good "$TMP/sound"
 
-	succeeds_saying 'before the drift, which is now in .*/g.LKG.backup$' ctl 1 backup g "$OUT/night" --force
+	succeeds_saying 'before the drift, which is now in .*/night.kept-1$' ctl 1 backup g "$OUT/night" --force
 	is_marked "$OUT/night"
-	is_good "$OUT/g.LKG.backup"
+	is_good "$OUT/night.kept-1"
 	"$RAFT_TOOLS/raftdump" --check --json "$OUT/night" | grep '"drifted": *true'
 	on_machine 4 "raftctl restore t $OUT/night --address 10.77.0.4" | grep '^Backup of .*DRIFTED'
 }
@@ -83,11 +83,11 @@ t_backup_all_drifted() {
 	for i in 1 2 3; do within 80 verdict_is $i drifted; done
 	nap 10
 	nights Mon Wed Tue Mon Wed
-	is "$(files)" "g.LKG.backup g.Mon.backup g.Tue.backup g.Wed.backup" "the files"
-	cmp "$OUT/g.LKG.backup" "$TMP/newest"
+	is "$(files)" "$(echo g.{Mon,Tue,Wed}.backup{,.kept-1})" "the files"
+	cmp "$OUT/g.Wed.backup.kept-1" "$TMP/newest"
 	for i in Mon Tue Wed; do is_marked "$OUT/g.$i.backup"; done
 }
-t "if all nodes have drifted, backups go on, and only the newest good file is kept" t_backup_all_drifted
+t "if all nodes have drifted, backups go on, and each good file is kept once" t_backup_all_drifted
 
 with_state() {
 	echo state >"$TMP/state"
@@ -114,23 +114,48 @@ t_backup_drift_ends() {
 	within 5 verdict_is 1 ''
 	ctl 1 backup g "$TMP/day/"
 	is_good "$TMP"/day/0003_*.backup
-
-	# The last known good file of an earlier group is not lost to that of a new one.
-	cp "$OUT/g.LKG.backup" "$TMP/earlier"
-	raft_down g 1
-	rm "$RAFT_DIR"/g.?.* "$OUT/g.Mon.backup"
-	cluster g 1
-	with_state
-	nights Mon
-	has_verdict 1 drifted
-	nights Mon
-	is "$(files)" "g.LKG.backup g.LKG.backup.kept-1 g.Mon.backup" "the files"
-	cmp "$OUT/g.LKG.backup.kept-1" "$TMP/earlier"
-	nights LKG
-	is_marked "$OUT/g.LKG.backup"
-	is_good "$OUT/g.LKG.backup.kept-2"
 }
 t "a backup without a snapshot is always good, and a repaired node begins a new chain" t_backup_drift_ends 1
+
+# The drift may be older than the full backup with which the chain begins.
+t_backup_repaired() {
+	local replicas=()
+	replicas_with_snapshots
+	ctl 1 backup g "$TMP/day/"
+	kill -USR1 "${replicas[1]}"
+	within 80 is_unfit 1
+	ctl 1 backup g "$TMP/day/"
+
+	# The drift is remembered without the program, and until its successor has been compared.
+	kill "${replicas[1]}"
+	within 5 verdict_is 1 ''
+	ctl 1 backup g "$OUT/stopped" --force
+	is_marked "$OUT/stopped"
+	ctl 1 backup g "$TMP/day/" | grep '0003_.*commands$'
+	kill "${replicas[2]}"
+	ctl 2 backup g "$OUT/sound"
+	is_good "$OUT/sound"
+
+	# A restart of the node ends that memory, but proves nothing.
+	raft_down g 1
+	raft_up g 1
+	ctl 1 backup g "$TMP/day/" | grep '0004_.*commands$'
+	nsenter --net=/run/netns/n1 "$TOP/tests/module/progs/drifting.py" --digest quick 2>"$TMP/said1" &
+	agree state 1
+	ctl 1 backup g "$TMP/day/" | grep '0005_.*backup$'
+	ctl 1 backup g "$TMP/day/" | grep '0006_.*commands$'
+
+	# A comparison also ends it.
+	has_verdict 1 drifted
+	kill $!
+	within 5 verdict_is 1 ''
+	mark
+	ctl 1 propose -g g -q 1
+	agree state 1
+	ctl 1 backup g "$OUT/cured"
+	is_good "$OUT/cured"
+}
+t "a drift is remembered while its program is stopped, and a full backup follows its repair" t_backup_repaired
 
 t_backup_drifted_etcd() {
 	mkdir "$OUT"

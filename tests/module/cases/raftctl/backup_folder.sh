@@ -17,7 +17,7 @@ written() { wc -l <"$TMP/ledger"; }
 # write N: proposes the next N commands.
 write() {
 	touch "$TMP/ledger"
-	seq -f "w%.0f${PADDING:-}" $(($(written) + 1)) $(($(written) + $1)) >"$TMP/new"
+	seq -f "${PREFIX:-}w%.0f${PADDING:-}" $(($(written) + 1)) $(($(written) + $1)) >"$TMP/new"
 	propose g 1 -q <"$TMP/new"
 	cut -d' ' -f1 "$TMP/new" >>"$TMP/ledger"
 }
@@ -26,6 +26,12 @@ write_in() { echo "w$(($(written) + 1))" >>"$TMP/ledger"; retry_in "$@"; }
 retry_in() { ctl 1 propose -g g -q --session "$1" --serial "$2" "$(tail -n 1 "$TMP/ledger")"; }
 # compact KEEP: takes a snapshot, and drops all but KEEP entries.
 compact() { snap 1 --file "$TMP/ledger" --index "$(raft_get g 1 applied)" --keep "$1" >/dev/null; }
+
+# A group's first state begins a full backup, unless a state machine has attached before.
+with_state_machine() {
+	ns 1 python3 -S -c 'import fcntl, struct
+fcntl.ioctl(open("/dev/raft", "r+b", 0), 0x4030bb03, struct.pack("II32sQ", 48, 2, b"g", 0))'
+}
 
 restore() { on_machine 2 "raftctl restore t $* --address 10.77.0.2" >"$TMP/restored"; }
 discard() { raft_down t 2; rm -r "$TMP"/node2/{etc,lib}/*; }
@@ -44,6 +50,7 @@ restores() {
 t_folder_chain() {
 	local session sum
 	cluster g 1
+	with_state_machine
 	write 5
 	add | grep -x "added $DAY/0001_....-..-.._..-..-..Z.backup"
 	session=$(ctl 1 session g)
@@ -128,6 +135,7 @@ adds() { add "${@:2}"; is "$(kinds | sed 's/.* //')" "$1" "the kind of the last 
 
 t_folder_starts_anew() {
 	cluster g 1 -s 2M
+	with_state_machine
 	write 5
 	adds backup
 	write 5
@@ -178,6 +186,51 @@ t_folder_starts_anew() {
 	adds backup
 }
 t "a gap, a bad file, a long chain, another log or new retention begins a full backup" t_folder_starts_anew 2
+
+restart() { raft_down g 1; "${@:-:}"; raft_up g 1; ctl 1 read g >/dev/null; }
+save_node() { rm -rf "$TMP/earlier"; cp -a "$RAFT_DIR" "$TMP/earlier"; cp "$TMP/ledger" "$TMP/earlier.ledger"; }
+roll_back() { rm "$RAFT_DIR"/g.1.*; cp -a "$TMP/earlier/." "$RAFT_DIR"; cp "$TMP/earlier.ledger" "$TMP/ledger"; }
+# load_state: the group gets a state that no command explains.
+load_state() { sed -i 's/^/loaded /' "$TMP/ledger"; compact 100; }
+
+t_folder_seam() {
+	cluster g 1
+	touch "$TMP/ledger"
+	restart save_node
+	write 1
+	adds backup
+	# After a rollback, the log has no command where the last file ends, or another one.
+	restart roll_back
+	restart
+	adds backup
+	write 2
+	restart save_node
+	write 2
+	adds commands
+	restart roll_back
+	restart
+	write 3
+	adds backup
+	restores 5 "$(file 4)"
+
+	# The log still has the last command, but that does not explain the first state.
+	load_state
+	adds backup
+	restores 5 "$(file 5)"
+
+	# No restart, idle run or later snapshot costs a full backup.
+	adds commands
+	restart
+	adds commands
+	for _ in 1 2; do write 3; adds commands; compact 0; done
+	adds commands
+	restart
+	adds commands
+	write 1
+	adds commands
+	restores 12 "$DAY"
+}
+t "a rollback and a loaded state begin a full backup, but no restart or later snapshot does" t_folder_seam 2
 
 t_folder_retention() {
 	cluster g 1 RetainEntries=40
@@ -249,6 +302,7 @@ t "a failed run leaves nothing behind, spares the last space, and excludes a sec
 t_restore_until() {
 	local base
 	cluster g 1
+	with_state_machine
 	write 3
 	add
 	restores 0 "$(file 1)" --until 2
@@ -297,8 +351,9 @@ troubled_run() {
 }
 
 t_folder_troubles() {
-	local DAY=/mnt/t/day troubles=(kill kill kill limit full none none) trouble session round path failed=0 cuts=0
-	local -A moment=() sums=()
+	local DAY=/mnt/t/day troubles=(kill kill kill limit full none none) trouble session round path failed=0 cuts=0 rollbacks=0
+	local loaded
+	local -A sums=()
 	RANDOM=${SEED:-1}
 	cluster g 1 -s 8M
 	truncate -s 12M "$TMP/image"
@@ -306,11 +361,19 @@ t_folder_troubles() {
 	mount -m -o loop "$TMP/image" /mnt/t
 	session=$(ctl 1 session g)
 	shopt -s nullglob
+	mkdir "$TMP/moments"
+	loaded=$((RANDOM % 6 + 6))
 	for ((round = 1; round <= ${ROUNDS:-50}; round++)); do
-		write $((RANDOM % 4 + 1))
+		# The round's number sets its commands apart from those that a rollback has lost.
+		case $((round > loaded ? round % 10 : 0)) in
+		3) restart save_node ;;
+		5) [ ! -d "$TMP/earlier" ] || { restart roll_back; write 12; rollbacks=$((rollbacks + 1)); } ;;
+		esac
+		PREFIX=r$round write $((RANDOM % 4 + 1))
 		write_in "$session" $round
 		((RANDOM % 2)) || retry_in "$session" $round
-		((RANDOM % 5)) || compact $((RANDOM % 12))
+		((round != loaded)) || load_state
+		((round <= loaded || RANDOM % 5)) || compact $((RANDOM % 12))
 		trouble=${troubles[RANDOM % ${#troubles[@]}]}
 		if troubled_run "$trouble" >"$TMP/said" 2>&1; then
 			path=$(sed -n 's/^added //p' "$TMP/said")
@@ -321,7 +384,7 @@ t_folder_troubles() {
 		fi
 		((RANDOM % 2)) || { power_cut; cuts=$((cuts + 1)); }
 		rm -f /mnt/t/fill
-		for path in "$DAY"/*; do : "${moment[$path]:=$(written)}"; done
+		for path in "$DAY"/*; do [ -e "$TMP/moments/${path##*/}" ] || cp "$TMP/ledger" "$TMP/moments/${path##*/}"; done
 	done
 
 	# This run has enough space to begin, but not to finish.
@@ -331,8 +394,11 @@ t_folder_troubles() {
 	is "$(output find $DAY -name '.*')" "" "hidden files"
 
 	for path in "${!sums[@]}"; do is "$(cksum <"$path")" "${sums[$path]}" "the reported file $path"; done
-	for path in "$DAY"/*; do restores "${moment[$path]}" "$path"; done
-	((failed && cuts)) || fail "no trouble has struck"
-	echo "seed ${SEED:-1}: $failed of $((round - 1)) runs failed, $cuts power cuts; the files: $(kinds | tr ' ' '\n' | sort | uniq -c | xargs)" >>"$TMP/remarks"
+	for path in "$DAY"/*; do
+		cp "$TMP/moments/${path##*/}" "$TMP/ledger"
+		restores "$(written)" "$path"
+	done
+	((failed && cuts && rollbacks)) || fail "no trouble has struck"
+	echo "seed ${SEED:-1}: $failed of $((round - 1)) runs failed, $cuts power cuts, $rollbacks rollbacks; the files: $(kinds | tr ' ' '\n' | sort | uniq -c | xargs)" >>"$TMP/remarks"
 }
-t "after kills, full disks and power cuts, every file restores the state of its moment" t_folder_troubles 2
+t "after kills, full disks, power cuts, rollbacks and a loaded state, every file restores the state of its moment" t_folder_troubles 2

@@ -5,6 +5,8 @@
 
 # shellcheck source=tests/module/units.sh
 . "$TOP/tests/module/units.sh"
+# shellcheck source=tests/module/backups.sh
+. "$TOP/tests/module/backups.sh"
 
 IDLE=('[Service]' 'ExecStart=/bin/sleep infinity')
 
@@ -83,36 +85,22 @@ t_recipe_timers() {
 	local unit folder=/home/lab-operator metrics=/var/lib/prometheus/node-exporter/raft.prom
 	demo 1
 	at 1 'raftctl set demo StateGroup=4711; raftctl lead demo --enable -- /bin/sleep infinity; sleep 10'
-	follow 1 operate/checklist 'systemctl enable --now raft-backup'
 	follow 1 operate/checklist 'systemctl enable --now raft-metrics'
-	at 1 'systemctl start raft-backup@demo; raftdump --check /var/backups/raft/demo.???.backup; sleep 5'
+	sleep 5
 	# The sandboxed unit must export the same metrics as a plain raftctl.
 	at 1 "diff <(raftctl metrics | cut -d' ' -f1) <(cut -d' ' -f1 $metrics); grep 'running.* 1\$' $metrics"
 	install -d -o nobody -m 700 $folder
-	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]' Environment=DIRECTORY=$folder
+	own_backups 1
+	at 1 "ln -s $folder /var/backups/raft; raftctl backup demo --enable"
 	unit_file 1 raft-metrics.service.d/override.conf '[Service]' ExecStart= "ExecStart=raftctl metrics --file $folder/raft.prom"
 	for _ in new replaced; do
-		at 1 "systemctl start raft-backup@demo raft-metrics; chown nobody $folder/{raft.prom,demo.???.backup}"
+		at 1 "systemctl start raft-backup@demo raft-metrics; chown -R nobody $folder"
 	done
 	for unit in backup@demo metrics wait-leader@demo; do
 		at 1 "systemd-analyze security --threshold=60 raft-$unit.service >$TMP/score; tail -n 1 $TMP/score" >>"$TMP/remarks"
 	done
 }
 t "the confined units take backups and metrics, also into a user's directory" t_recipe_timers 1
-
-t_recipe_backup_fails() {
-	demo 1
-	metrics_of() { at "$1" 'systemctl start raft-metrics; cat /var/lib/prometheus/node-exporter/raft.prom'; }
-	scrape 1
-	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]' Environment=DIRECTORY=/etc/raft/demo.conf
-	refused 1 failed systemd_on 1 'systemctl start raft-backup@demo'
-	alert_fires 1 RaftBackupFailed group=demo
-	is "$(at 1 'stat -c %a /run/raft')" 755 "the mode of the directory that keepers share"
-	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]'
-	at 1 'systemctl start raft-backup@demo'
-	alert_ends 1 RaftBackupFailed
-}
-t "a failed scheduled backup alerts until one succeeds" t_recipe_backup_fails 1
 
 t_recipe_backup_on_witness() {
 	local metric='systemctl start raft-metrics; grep ^raft_backup_failed /var/lib/prometheus/node-exporter/raft.prom'

@@ -195,14 +195,14 @@ t_unit_hook_before_remote_fs() {
 	unit_file 1 nfs.service '[Unit]' {After,Wants}=networking.service "${ONESHOT[@]}" \
 		"ExecStart=sh -c 'until [ -e /run/mounted ]; do sleep 1; done'"
 	unit_file 1 remote-fs.target '[Unit]' {After,Wants}=nfs.service
-	unit_file 1 raft-backup@demo.service.d/own.conf '[Service]' Environment=DIRECTORY=/run/backups
+	at 1 'mount -m -t tmpfs none /var/backups; echo days = 1 >/etc/raft/demo.backups'
 	at 1 "systemctl start --no-block remote-fs.target raft@demo raft-backup@demo ${units[*]}"
 	unit_gets 1 activating nfs
 	at 1 'raftctl read demo; sleep 5'
 	for unit in "${units[@]}"; do unit_is 1 inactive "$unit"; done
-	at 1 '[ ! -e /run/backups ]; touch /run/mounted'
+	at 1 '[ ! -e /var/backups/raft ]; touch /run/mounted'
 	for unit in "${units[@]}"; do unit_gets 1 active "$unit"; done
-	until_true systemd_on 1 'ls /run/backups/*.backup'
+	until_true systemd_on 1 'ls /var/backups/raft/demo/*/*.backup'
 }
 t "services and backups wait for remote file systems, although a hook has started the node" t_unit_hook_before_remote_fs 1
 

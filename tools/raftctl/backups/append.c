@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * backup_append.c - adds one file to a folder of backups, with only the new commands if possible.
+ * append.c - adds one file to a folder of backups, with only the new commands if possible.
  *
  * A file is written as ".new", and gets its name once it is durable.  It never changes afterwards,
- * so no crash can damage the earlier backups.  Of those, a run reads only the last one's header.
+ * so no crash can damage the earlier backups.  Of those, a run reads the ones that have been
+ * touched since the run before, and once an hour all that a restore would need.
  */
-#include "log.h"
+#include "schedule.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -16,13 +16,32 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #define TEMP		".new"
-#define HOUR_MS		3600000LL
+#define HOUR_MS		(HOUR_S * 1000LL)
 #define FULL_PER_DAY	24
 #define SPARE_BYTES	(1ULL << 30)
+
+/**
+ * struct backup_append - a folder that gets one more backup
+ * @path: ends with a slash
+ * @fd: the folder, or -1
+ * @temp: the new file, which is locked; or -1
+ * @is_new: this run has made the folder
+ * @is_renamed: the new file has the name @added
+ * @list: the earlier backups, by ascending number
+ * @last: the header of the last one
+ * @added: the name of the new file
+ */
+struct backup_append {
+	const char *path;
+	int fd, temp;
+	bool is_new, is_renamed;
+	struct backup_list list;
+	struct backup_info last;
+	char added[BACKUP_NAME_LEN];
+};
 
 static int fail(const struct backup_append *f, int error)
 {
@@ -65,47 +84,44 @@ static int open_temp(struct backup_append *f)
 
 static int compare_numbers(const void *a, const void *b)
 {
-	const struct backup_name *x = a, *y = b;
+	const struct backup_file *x = a, *y = b;
 
-	return (x->number > y->number) - (x->number < y->number);
+	return (x->name.number > y->name.number) - (x->name.number < y->name.number);
 }
 
+static unsigned int last_number(const struct backup_append *f)
+{
+	return f->list.n_files ? f->list.files[f->list.n_files - 1].name.number : 0;
+}
+
+/* A chain stays in one folder, so ignore any days below this one. */
 static int list_files(struct backup_append *f)
 {
-	struct dirent **entries;
-	int n = scandir(f->path, &entries, NULL, NULL);
+	struct backup_list *list = &f->list;
+	int err = backup_list_read(list, f->path);
+	size_t n = 0;
 
-	if (n < 0)
-		return -errno;
-	f->files = calloc(n + 1, sizeof(*f->files));
-	for (int i = 0; i < n; i++) {
-		if (f->files && backup_name_parse(entries[i]->d_name, &f->files[f->n_files]))
-			f->n_files++;
-		free(entries[i]);
-	}
-	free(entries);
-	if (!f->files)
-		return -ENOMEM;
-	qsort(f->files, f->n_files, sizeof(*f->files), compare_numbers);
-	return f->n_files && f->files[f->n_files - 1].number == BACKUP_FILES_MAX ? -ERANGE : 0;
+	for (size_t i = 0; i < list->n_files; i++)
+		if (!*list->files[i].day)
+			list->files[n++] = list->files[i];
+	list->n_files = n;
+	if (n)
+		qsort(list->files, n, sizeof(*list->files), compare_numbers);
+	return err ?: (last_number(f) == BACKUP_FILES_MAX ? -ERANGE : 0);
 }
 
-/* Read the header of the last file, and check that the file is the one that its name claims. */
-static bool read_last(struct backup_append *f)
+/* Verify the files that were touched since the last run, and in a new hour the whole chain. */
+static bool verify_files(const struct backup_list *list)
 {
-	const struct backup_name *name = &f->files[f->n_files - 1];
-	char path[PATH_MAX + BACKUP_NAME_LEN], text[BACKUP_NAME_LEN];
-	struct backup_reader r = { };
+	time_t last_run = list->files[list->n_files - 1].name.date_ms / 1000;
+	bool is_due = time(NULL) / HOUR_S != last_run / HOUR_S, whole = true;
+	char path[PATH_MAX];
 	struct stat st;
-	bool good;
 
-	snprintf(path, sizeof(path), "%s%s", f->path, backup_name_format(name, text));
-	r.in = fopen(path, "re");
-	good = r.in && !backup_read_header(&r) && !fstat(fileno(r.in), &st) &&
-	       (uint64_t)st.st_size == backup_size(&r.info) && backup_name_fits(name, &r.info);
-	backup_reader_close(&r);
-	f->last = r.info;
-	return good;
+	for (size_t i = list->n_files; i--; is_due &= !list->files[i].name.is_full)
+		if (is_due || stat(backup_list_path(list, i, path), &st) || st.st_ctime >= last_run)
+			whole &= damage_check(list, i);
+	return whole;
 }
 
 /*
@@ -115,18 +131,19 @@ static bool read_last(struct backup_append *f)
  */
 static bool may_continue(struct backup_append *f)
 {
-	char text[BACKUP_NAME_LEN];
+	const struct backup_list *list = &f->list;
+	char path[PATH_MAX];
 	uint64_t bytes = 0;
 	struct stat st;
 
-	if (!f->n_files || !read_last(f))
+	if (!list->n_files || !verify_files(list) ||
+	    backup_list_header(list, list->n_files - 1, &f->last))
 		return false;
-	for (size_t i = f->n_files; i--;) {
-		const struct backup_name *name = &f->files[i];
-		unsigned int before = i ? name[-1].number : 0;
+	for (size_t i = list->n_files; i--;) {
+		const struct backup_name *name = &list->files[i].name;
+		unsigned int before = i ? list->files[i - 1].name.number : 0;
 
-		if (before == name->number ||
-		    fstatat(f->fd, backup_name_format(name, text), &st, 0))
+		if (before == name->number || stat(backup_list_path(list, i, path), &st))
 			break;
 		if (name->is_full)
 			return bytes < MAX((uint64_t)st.st_size, f->last.log_size / 2);
@@ -146,11 +163,12 @@ static bool has_enough_full(const struct backup_append *f)
 	long long now_ms = time(NULL) * 1000LL;
 	unsigned int in_day = 0, in_hour = 0;
 
-	for (size_t i = 0; i < f->n_files; i++) {
-		long long age_ms = llabs(now_ms - (long long)f->files[i].date_ms);
+	for (size_t i = 0; i < f->list.n_files; i++) {
+		const struct backup_name *name = &f->list.files[i].name;
+		long long age_ms = llabs(now_ms - (long long)name->date_ms);
 
-		in_day += f->files[i].is_full && age_ms < 24 * HOUR_MS;
-		in_hour += f->files[i].is_full && age_ms < HOUR_MS;
+		in_day += name->is_full && age_ms < 24 * HOUR_MS;
+		in_hour += name->is_full && age_ms < HOUR_MS;
 	}
 	return in_day >= FULL_PER_DAY && in_hour;
 }
@@ -179,14 +197,11 @@ static int check_space(const struct backup_append *f, uint64_t snapshot_bytes)
 	return CTL_FAILED;
 }
 
-/* Lock the folder @path, and prepare @job.  Call backup_append_close() after an error, too. */
-int backup_append_open(struct backup_append *f, const char *path, struct backup_job *job,
-		       uint64_t snapshot_bytes)
+/* Lock the folder, and prepare @job.  Call append_close() after an error, too. */
+static int append_open(struct backup_append *f, struct backup_job *job, uint64_t snapshot_bytes)
 {
-	int err;
+	int err = open_folder(f) ?: open_temp(f) ?: list_files(f);
 
-	*f = (struct backup_append){ .path = path, .fd = -1, .temp = -1 };
-	err = open_folder(f) ?: open_temp(f) ?: list_files(f);
 	if (err)
 		return fail(f, err);
 	job->file = f->temp;
@@ -201,15 +216,13 @@ static int sync_parent(const struct backup_append *f)
 	char path[PATH_MAX + 8];
 
 	snprintf(path, sizeof(path), "%s../" TEMP, f->path);
-	return f->n_files ? 0 : raft_logfile_dir_sync(path);
+	return f->list.n_files ? 0 : raft_logfile_dir_sync(path);
 }
 
 /* Make the backup with the header @info durable, and give it the next name. */
-int backup_append_commit(struct backup_append *f, const struct backup_info *info)
+static int append_commit(struct backup_append *f, const struct backup_info *info)
 {
-	const struct backup_name name = {
-		f->n_files ? f->files[f->n_files - 1].number + 1 : 1, info->date_ms,
-		!info->follows_ms };
+	const struct backup_name name = { last_number(f) + 1, info->date_ms, !info->follows_ms };
 	int err;
 
 	progress_start("waiting for the disk", PROGRESS_BYTES);
@@ -225,7 +238,7 @@ int backup_append_commit(struct backup_append *f, const struct backup_info *info
 }
 
 /* Unlock the folder.  After a failure, remove what the run has made. */
-void backup_append_close(struct backup_append *f)
+static void append_close(struct backup_append *f)
 {
 	progress_finish();
 	if (f->temp >= 0 && !f->is_renamed)
@@ -236,5 +249,27 @@ void backup_append_close(struct backup_append *f)
 		close(f->fd);
 	if (f->is_new && !f->is_renamed)
 		rmdir(f->path);
-	free(f->files);
+	backup_list_free(&f->list);
+}
+
+/* Add a backup to @folder, which ends with a slash.  @job->device is attached already. */
+int append_backup(struct backup_job *job, const char *group, const char *folder)
+{
+	struct backup_append f = { .path = folder, .fd = -1, .temp = -1 };
+	struct ctl_snapshot snap;
+	int code = ctl_snapshot(job->device, group, &snap) ?:
+		   append_open(&f, job, snap.st.snapshot_bytes) ?:
+		   take_backup(job, group, folder) ?: append_commit(&f, &job->info);
+
+	append_close(&f);
+	job->previous = NULL;
+	if (code)
+		return code;
+	ctl_changed();
+	if (job->has_gap)
+		ctl_warn("warning: the log has dropped commands after index %ju, so this is a full backup: if that is frequent, enlarge the log",
+			 (uintmax_t)f.last.last);
+	take_print_summary(stdout, &job->info);
+	printf("added %s%s\n", folder, f.added);
+	return CTL_OK;
 }
