@@ -144,7 +144,9 @@ void raft_source_round(struct raft_link *link, u64 now)
 
 		if (!peer->member)
 			continue;
-		if (peer->addr_len && raft_source_has_choice(link, &peer->addr)) {
+		/* A route that is missing for a moment must not undo the choice of its source. */
+		if (peer->addr_len &&
+		    (peer->source.by_route || raft_source_has_choice(link, &peer->addr))) {
 			is_settled &= probe_sources(link, peer);
 			has_probed = true;
 		} else {

@@ -178,6 +178,35 @@ t_source_across_failover() {
 }
 t "followers on different networks elect a leader" t_source_across_failover
 
+# Only the leader is on the first network, so it sends to both followers from the route's source.
+t_source_route_gap() {
+	local i term tenths
+	second_bridge
+	strict_paths
+	for i in 1 2 3; do ns $i sysctl -qw net.ipv4.conf.all.arp_announce=2; done
+	RAFT_ET=1s raft_conf g 3
+	sed -i 's/10.77.0.\([23]\):/10.78.0.\1:/' "$RAFT_DIR/g.conf"
+	raft_up g 1 2 3
+	until_true ctl 1 transfer g 1
+	sleep 5
+	term=$(raft_get g 1 term)
+	# The route is looked up once a second, so begin a gap in each tenth of that second.
+	for tenths in {0..9}; do
+		ip -n n1 route del 10.78.0.0/24
+		sleep 0.4
+		ip -n n1 route add 10.78.0.0/24 dev eth2 src 10.78.0.1
+		sleep 2.7
+		is "$(raft_get g 2 term)" "$term" "the term after gap $tenths"
+	done
+	# Once its own address is answered, the node returns to it.
+	for i in 1 2 3; do ns $i sysctl -qw net.ipv4.conf.all.rp_filter=2; done
+	sleep 5
+	drops 2 'ip saddr 10.78.0.1'
+	sleep 3
+	ns 2 nft list table inet t | grep 'packets 0 '
+}
+t "a short gap in a route costs no election, and the route's source is not kept for ever" t_source_route_gap
+
 t_source_across_firewalls() {
 	local i
 	across_networks
