@@ -77,6 +77,9 @@ static void confirm_reads(struct raft *r, u64 id, u64 index)
 		rd->n_confirmed++;
 	rd->confirmed[last].id = id;
 	rd->confirmed[last].index = index;
+	r->up->flags |= RAFT_UP_READ_CONFIRMED;
+	r->up->confirmed_id = id;
+	r->up->confirmed_index = index;
 	rd->last_confirmed = id;
 	rd->head = id + 1;
 	rd->round_trip = r->now - rd->in_flight[slot_of(id)].sent_at;

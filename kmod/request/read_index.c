@@ -14,6 +14,7 @@
  * Context: the owner thread, unless noted otherwise.
  */
 #include <linux/err.h>
+#include <linux/minmax.h>
 #include <linux/slab.h>
 
 #include "internal.h"
@@ -28,7 +29,7 @@
  * @w: common request header.  raft_requests.reads is sorted by @id
  * @lease: the caller allows a lease read
  * @id: id that the core assigned to the read
- * @index: the read index
+ * @index: the read index, or 0 until the core has confirmed the read
  * @lease_until: when @index stops being valid, in raft_clock_ns() time; 0 if no lease was used
  */
 struct raft_read_barrier {
@@ -67,13 +68,32 @@ static void decide_reads(struct raft_requests *rq, const struct raft_update *up)
 
 		if (rd->id > up->read_done)
 			break;
-		decide_read(rq, rd, up->read_index, 0);
+		/* Both are valid, but after reordered replies only the lower one is applied. */
+		decide_read(rq, rd, min_not_zero(rd->index, up->read_index), 0);
 		rq->n_reads--;
 		n++;
 	}
 	if (n)
 		trace_raft_read(rq->link->name, rq->link->node_id, up->read_done,
 				up->read_index, n);
+}
+
+/*
+ * Keep the first read index of each read.  The core may complete it with a much later index, and a
+ * caller that reads the log from there would skip the commands in between.
+ */
+static void note_read_index(struct raft_requests *rq, const struct raft_update *up)
+{
+	struct raft_waiter *w;
+
+	list_for_each_entry_reverse(w, &rq->reads, node) {
+		struct raft_read_barrier *rd = barrier_of(w);
+
+		if (rd->index)
+			break;
+		if (rd->id <= up->confirmed_id)
+			rd->index = up->confirmed_index;
+	}
 }
 
 /* This node was removed, so no leader answers its reads. */
@@ -95,6 +115,8 @@ void raft_read_index_decided(struct raft_requests *rq, const struct raft_update 
 {
 	if (up->flags & RAFT_UP_READ)
 		decide_reads(rq, up);
+	if (up->flags & RAFT_UP_READ_CONFIRMED)
+		note_read_index(rq, up);
 	if (up->flags & RAFT_UP_READ_LOST)
 		refuse_reads(rq);
 }

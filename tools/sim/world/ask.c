@@ -237,8 +237,15 @@ static void reads_done(struct sim *s, struct sim_node *n, u64 done, u64 index)
 		n->reads = p->more;
 		if (!n->reads)
 			n->reads_tail = &n->reads;
-		answer_read(s, n, p, index);
+		answer_read(s, n, p, min(p->index ?: index, index));
 	}
+}
+
+/* As in the module, a read keeps its first index, so that check_read() judges that one. */
+static void reads_confirmed(struct sim_node *n, u64 id, u64 index)
+{
+	for (struct sim_prop *p = n->reads; p && p->serial <= id; p = p->more)
+		p->index = p->index ?: index;
 }
 
 static void reads_lost(struct sim *s, struct sim_node *n)
@@ -288,6 +295,8 @@ void sim_ask_update(struct sim *s, struct sim_node *n)
 		begin(s, n, s->asked);
 	if (up->flags & RAFT_UP_READ)
 		reads_done(s, n, up->read_done, up->read_index);
+	if (up->flags & RAFT_UP_READ_CONFIRMED)
+		reads_confirmed(n, up->confirmed_id, up->confirmed_index);
 	if (up->flags & RAFT_UP_READ_LOST)
 		reads_lost(s, n);
 	if (up->flags & RAFT_UP_CHANGE)

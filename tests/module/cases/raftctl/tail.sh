@@ -257,6 +257,26 @@ t_tail_new_catching_up() {
 }
 t "tail --last 0 skips no new command on a node that is catching up" t_tail_new_catching_up
 
+# The core merges the barriers that wait, once there are more than eight.
+t_tail_new_beside_barriers() {
+	local barriers=()
+	behind_slow_link
+	tc -n labbr qdisc change dev v1 root netem rate 1mbit limit 200
+	raft_up g 1
+	barriers() { local n; for ((n = 0; n < $1; n++)); do ctl 1 read g --timeout 1m >>"$TMP/indexes" & barriers+=($!); sleep 0.3; done; }
+	barriers 14
+	follows out --last 0
+	sleep 2
+	for job in a b c; do ctl 2 propose -g g -q $job; barriers 2; done
+	(($(raft_get g 1 applied) < 100)) || fail "node 1 has caught up too early"
+	ctl 2 propose -g g -q d
+	until_true grep -qx d "$TMP/out"
+	is "$(xargs <"$TMP/out")" "a b c d" "the output"
+	all_succeed "${barriers[@]}"
+	(($(sort -n "$TMP/indexes" | head -n 1) > 100)) || fail "a barrier has missed an acknowledged command"
+}
+t "... also beside the barriers of other programs" t_tail_new_beside_barriers
+
 t_tail_new_after_snapshot() {
 	behind_slow_link
 	compacts_others 2M
