@@ -21,7 +21,8 @@
  *   rtnl MS                  hold the network lock for MS ms, as a busy driver does
  *   scrub MS                 make a step of the scrub now, and then every MS ms
  *   compact INDEX            drop the log up to INDEX
- *   flip INDEX               flip a bit in the last byte of that applied command, in memory
+ *   flip INDEX               flip a bit in the last byte of that command, in memory
+ *   flip-crc INDEX           flip a bit in its cached checksum instead
  *   snapshot-crash STEP      stop at this step of making a snapshot current: 1 before its
  *			      data is synced, 2 before its header is written, 3 before that is
  *			      synced, 4 before the core is told, 5 before the log is compacted
@@ -93,6 +94,25 @@ static int set_link(struct raft_link *link, const char *to, const char *how)
 	return raft_net_cut(link, id, down);
 }
 
+static int flip(struct raft *core, const char *arg, bool checksum)
+{
+	const struct raft_entry *e;
+	struct raft_payload *payload;
+	u64 index;
+
+	if (kstrtou64(arg, 10, &index))
+		return -EINVAL;
+	e = raft_entry_at(core, index);
+	if (!e || !e->payload)
+		return -ENOENT;
+	payload = e->payload;
+	if (checksum)
+		payload->crc ^= 1;
+	else
+		payload->data[e->len - 1] ^= 1;
+	return 0;
+}
+
 /* Execute a parsed command in the owner thread. */
 static int run_line(void *arg)
 {
@@ -112,6 +132,10 @@ static int run_line(void *arg)
 		return raft_net_release(&p->link, l->arg[0], false);
 	if (!strcmp(l->word, "link") && l->n == 2)
 		return set_link(&p->link, l->arg[0], l->arg[1]);
+	if (!strcmp(l->word, "flip") && l->n == 1)
+		return flip(p->core, l->arg[0], false);
+	if (!strcmp(l->word, "flip-crc") && l->n == 1)
+		return flip(p->core, l->arg[0], true);
 	if (!strcmp(l->word, "late") && l->n == 1)
 		return kstrtou32(l->arg[0], 10, &p->owner->late_ms);
 	if (!strcmp(l->word, "late-applied") && l->n == 1)
@@ -154,22 +178,6 @@ static int compact(struct raft_group *g, const struct fault_line *l)
 	if (!g->snapshots || l->n != 1 || kstrtou64(l->arg[0], 10, &to))
 		return -EINVAL;
 	return raft_snapshot_compact(g, to);
-}
-
-static int flip(struct raft_group *g, const struct fault_line *l)
-{
-	struct raft_payload *payload;
-	struct raft_entry e;
-	u64 index;
-
-	if (l->n != 1 || kstrtou64(l->arg[0], 10, &index))
-		return -EINVAL;
-	if (raft_group_entry(g, index, &e) || !e.payload)
-		return -ENOENT;
-	payload = e.payload;
-	payload->data[e.len - 1] ^= 1;
-	raft_payload_put(payload);
-	return 0;
 }
 
 static int snapshot_crash(struct raft_group *g, const struct fault_line *l)
@@ -271,8 +279,6 @@ static int raft_fault_command(struct raft_group *g, char *line)
 		return crash(g, &l);
 	if (!strcmp(l.word, "compact"))
 		return compact(g, &l);
-	if (!strcmp(l.word, "flip"))
-		return flip(g, &l);
 	if (!strcmp(l.word, "snapshot-crash"))
 		return snapshot_crash(g, &l);
 	if (!strcmp(l.word, "rtnl"))

@@ -109,8 +109,8 @@ int raft_fetch_init(struct raft_fetch *f, struct raft_group *g)
 {
 	f->g = g;
 	INIT_WORK(&f->work, fetch_work);
-	/* A fetch, the probe and the scrub run side by side, so that a hung read hides no alarm. */
-	f->wq = alloc_workqueue("raft_fetch", WQ_UNBOUND | WQ_FREEZABLE, 3);
+	/* Fetch, reload, probe and scrub run side by side, so that a hung read hides no alarm. */
+	f->wq = alloc_workqueue("raft_fetch", WQ_UNBOUND | WQ_FREEZABLE, 4);
 	return f->wq ? 0 : -ENOMEM;
 }
 

@@ -23,6 +23,7 @@
 #include "group/override_file.c"
 #include "group/owner.c"
 #include "group/publish.c"
+#include "group/reload.c"
 #include "group/reports.c"
 #include "group/retention.c"
 #include "group/scrub.c"

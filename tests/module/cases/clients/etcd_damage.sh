@@ -171,3 +171,47 @@ t_flipped_entry_of_paused_reader() {
 	cmp "$TMP/read" "$TMP/proposed"
 }
 t "so is one that a paused reader gets, even if that must not sleep" t_flipped_entry_of_paused_reader
+
+# catches_up_despite HOOK: node 3 returns, and needs entries that HOOK has damaged on the leader.
+catches_up_despite() {
+	local index
+	cluster g 3 -s 2M
+	until_true ctl 1 transfer g 1
+	raft_down g 3
+	propose_entries a
+	head -c 300000 /dev/zero | ctl 1 propose -g g --stdin >>"$TMP/indexes"
+	for index in $(sed -n '1p; 10p; 21p; $p' "$TMP/indexes"); do echo "$1 $index" >"$(hooks 1)"; done
+	raft_up g 3
+	raft_level g 1 3
+	klog_gets 'is damaged in memory, so it is reloaded from the disk'
+	ctl 3 tail g --no-follow --count 21 | cmp - "$TMP/proposed"
+	same_logs g 1 2 3
+	is "$(raft_leader g 1 2 3)" 1 "the leader"
+}
+t_flipped_entry_sent() { catches_up_despite flip; }
+t "a leader sends the disk's copy of a damaged command to a member that catches up" t_flipped_entry_sent
+t_flipped_checksum_sent() { catches_up_despite flip-crc; }
+t "... also if the bit is in the command's checksum" t_flipped_checksum_sent
+
+t_flipped_entry_uncommitted() {
+	cluster g 3 -s 2M
+	until_true ctl 1 transfer g 1
+	ctl 1 read g
+	raft_down g 2 3
+	ctl 1 propose -g g --timeout 500ms pending && fail "the command has committed"
+	echo "flip $(raft_get g 1 last)" >"$(hooks 1)"
+	raft_up g 2
+	ctl 2 propose -g g -q --timeout 1m later
+	is "$(ctl 2 tail g --no-follow | xargs)" "pending later" "the log"
+}
+t "... and if the command is not committed yet" t_flipped_entry_uncommitted
+
+t_intact_entries_resent() {
+	cluster g 3 -s 2M
+	until_true ctl 1 transfer g 1
+	echo 'drop append 3 5' >"$(hooks 1)"
+	propose_entries a
+	same_logs g 1 2 3
+	! klog_has 'in memory' || fail "an intact entry is reported"
+}
+t "entries that are resent after a loss are not reported" t_intact_entries_resent
