@@ -62,6 +62,7 @@ void raft_compare_count_stop(struct raft_group *g);
 void raft_compare_withdraw(struct raft_group *g, struct raft_verdict *v);
 void raft_compare_note_fit(struct raft_group *g, const struct raft_verdict *v);
 u32 raft_compare_program_release(struct raft_group *g, u32 node);
+bool raft_compare_lacks_replica(struct raft_group *g, u32 node);
 void raft_compare_status(struct raft_group *g, struct raft_ioc_status *s);
 
 #endif /* _RAFT_GROUP_COMPARE_H */

@@ -10,12 +10,14 @@
 #include "owner.h"
 
 /* Record or replace a file's report. If @valid_ms is 0, it does not expire. */
-void raft_fit_set(struct raft_group *g, struct raft_fit_report *report, u32 flags, u32 valid_ms)
+void raft_fit_set(struct raft_group *g, struct raft_fit_report *report, u32 flags, u32 valid_ms,
+		  bool of_replica)
 {
 	spin_lock(&g->pub_lock);
 	if (hlist_unhashed(&report->node))
 		hlist_add_head(&report->node, &g->fit.list);
 	report->flags = flags;
+	report->of_replica = of_replica;
 	report->until = valid_ms ? ktime_get_ns() + (u64)valid_ms * NSEC_PER_MSEC : U64_MAX;
 	WRITE_ONCE(g->fit.changed, true);
 	spin_unlock(&g->pub_lock);
@@ -32,6 +34,18 @@ void raft_fit_withdraw(struct raft_group *g, struct raft_fit_report *report)
 	WRITE_ONCE(g->fit.changed, true);
 	spin_unlock(&g->pub_lock);
 	raft_wakeup_signal(&g->priv->wakeup);
+}
+
+/* Does a program report here that is no state machine, such as raftctl lead? */
+bool raft_fit_has_keeper(struct raft_group *g)
+{
+	const struct raft_fit_report *report;
+
+	lockdep_assert_held(&g->pub_lock);
+	hlist_for_each_entry(report, &g->fit.list, node)
+		if (!report->of_replica)
+			return true;
+	return false;
 }
 
 static u8 reported_fitness(u32 flags)

@@ -15,11 +15,13 @@ struct raft_group;
  * struct raft_fit_report - the last RAFT_IOC_FIT of an open file; protected by pub_lock
  * @node: in raft_fit_reports.list; unhashed if the file has never reported
  * @flags: RAFT_FIT_*
+ * @of_replica: the file belongs to a state machine
  * @until: when the report expires, in ktime ns; U64_MAX for never
  */
 struct raft_fit_report {
 	struct hlist_node node;
 	u32 flags;
+	bool of_replica;
 	u64 until;
 };
 
@@ -37,7 +39,9 @@ struct raft_fit_reports {
 	u64 expires;
 };
 
-void raft_fit_set(struct raft_group *g, struct raft_fit_report *report, u32 flags, u32 valid_ms);
+void raft_fit_set(struct raft_group *g, struct raft_fit_report *report, u32 flags, u32 valid_ms,
+		  bool of_replica);
+bool raft_fit_has_keeper(struct raft_group *g);
 void raft_fit_withdraw(struct raft_group *g, struct raft_fit_report *report);
 bool raft_fit_next(struct raft_group *g, struct raft_event *ev);
 

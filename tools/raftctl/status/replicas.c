@@ -17,7 +17,7 @@ static bool has_replicas(const struct ctl_snapshot *snap)
 
 static const char *fitness_text(const struct raft_ioc_peer *p)
 {
-	if (p->flags & RAFT_PEER_FIT)
+	if (ctl_replica_works(p))
 		return "fit";
 	return p->flags & RAFT_PEER_UNFIT ? "unfit" : "no report";
 }
@@ -38,7 +38,7 @@ void ctl_replicas_print(FILE *out, const struct ctl_snapshot *snap)
 		if (p->release)
 			fprintf(out, " (release %u)", p->release);
 		separator = ", ";
-		any_works |= p->flags & RAFT_PEER_FIT;
+		any_works |= ctl_replica_works(p);
 	}
 	putc('\n', out);
 	/* A script that takes snapshots never reports, so warn only if libraftko has run. */

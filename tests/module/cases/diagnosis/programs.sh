@@ -147,6 +147,74 @@ t_checks_shared_group() {
 }
 t "the holder's --may-stop warns that a state machine can pass for a standby" t_checks_shared_group 4
 
+replicas_are() { status_has "$1" "^  replicas $2\$" || fail "the replicas on node $1: $(cat "$TMP/page")"; }
+# shared_with_etcd: all three nodes run raft-etcd, and nodes 1 and 2 a service too.
+shared_with_etcd() { cluster g 3; daemons 1 2 3; two_servers; sleep 5; may_stop 1; }
+
+t_checks_dead_replicas() {
+	shared_with_etcd
+	kill_daemon 2
+	unhealthy 2 2 'NO PROGRAM' --programs
+	is "$(metric 1 raft_state_machine_fit) $(metric 2 raft_state_machine_fit)" "1 0" "the metrics"
+	sleep 20
+	may_stop 1
+	kill_daemon 3
+	sleep 20
+	unhealthy 1 1 'NO STANDBY' --may-stop
+	replicas_are 1 'node 1 fit, node 2 no report, node 3 no report'
+	quietly ctl 1 lead g --status
+	daemons 2
+	passes 2 --programs --timeout 2m
+	may_stop 1
+	is "$(metric 2 raft_state_machine_fit) $(n_starts)" "1 1" "the metric, and the starts of the service"
+	kill_daemon 1
+	kill_daemon 2
+	sleep 20
+	status_says 3 'no member has a working replica'
+}
+t "a keeper hides no dead replica from the checks, the status or the metric" t_checks_dead_replicas 4
+
+t_checks_dead_before_start() {
+	shared_with_etcd
+	kill_daemon 2
+	raft_down g 1
+	kill_daemon 3
+	raft_up g 1
+	daemons 1
+	hold 1
+	sleep 20
+	unhealthy 1 1 'NO STANDBY' --may-stop
+	daemons 2
+	may_stop 1 --timeout 1m
+}
+t "... nor one that has ended before this node started" t_checks_dead_before_start 4
+
+t_checks_silent_replicas() {
+	local i
+	rm -rf /run/raft
+	cluster g 3
+	for i in 2 3; do probe $i replica g & done
+	daemon 1
+	sleep 20
+	may_stop 1
+	replicas_are 1 'node 1 fit, node 2 fit, node 3 fit'
+}
+t "a replica that has never compared itself is a standby" t_checks_silent_replicas
+
+t_checks_replicas_fall_silent() {
+	local i
+	shared_with_etcd
+	for i in 3 2 1; do
+		kill_daemon $i
+		probe $i replica g &
+		sleep 2
+	done
+	sleep 20
+	may_stop 1
+	replicas_are 1 'node 1 fit, node 2 fit, node 3 fit'
+}
+t "... also if its predecessor did" t_checks_replicas_fall_silent 4
+
 t_checks_other_user() {
 	local check='health g --programs >/dev/null'
 	rm -rf /run/raft
