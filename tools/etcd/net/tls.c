@@ -273,6 +273,22 @@ static void config_free(struct config *config)
 	sk_X509_CRL_pop_free(config->crls, X509_CRL_free);
 }
 
+/* When the certificate of @config expires, in seconds since 1970.  0 if it has none. */
+static time_t config_expiry(const struct config *config)
+{
+	struct tm end;
+
+	if (!config->context ||
+	    !ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(config->context)), &end))
+		return 0;
+	return timegm(&end);
+}
+
+static bool has_expired(const struct config *config)
+{
+	return config_expiry(config) < time(NULL);
+}
+
 /* Activates the certificates in @b, or reports why they cannot be used. */
 static bool config_install(const struct bundle *b)
 {
@@ -289,6 +305,9 @@ static bool config_install(const struct bundle *b)
 		error = b->file[i].error ? strerror(b->file[i].error) :
 					   loaders[i].load(&config, in);
 		BIO_free(in);
+		/* If no valid certificate is in use, an expired one must not hold up a new CRL. */
+		if (!error && i == TLS_CERT && has_expired(&config) && !has_expired(&current))
+			error = "the certificate has expired";
 		if (error) {
 			warnx("%s %s: %s%s", loaders[i].option, net_options.tls_files[i], error,
 			      current.context ? "; keeping the previous certificates" : "");
@@ -298,7 +317,7 @@ static bool config_install(const struct bundle *b)
 	}
 	config_free(&current);
 	current = config;
-	if (tls_expiry() < time(NULL))
+	if (has_expired(&current))
 		warnx("--cert-file %s: the certificate has expired",
 		      net_options.tls_files[TLS_CERT]);
 	return true;
@@ -307,12 +326,7 @@ static bool config_install(const struct bundle *b)
 /* When the server's certificate expires, in seconds since 1970.  0 without TLS. */
 double tls_expiry(void)
 {
-	struct tm end;
-
-	if (!current.context ||
-	    !ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(current.context)), &end))
-		return 0;
-	return timegm(&end);
+	return config_expiry(&current);
 }
 
 /* --- Reloading ------------------------------------------------------------ */
