@@ -29,6 +29,7 @@ $(call guest_program,module-outsider,outsider.c,$(PLAIN_CORE_SRC) $(SEAL_SRC) $(
 $(call guest_program,history,history*.c,$(RAFTKO_DEVICE_SRC) $(TEXT_SRC) $(LINCHECK_SRC),-pthread)
 $(call guest_program,module-kill.so,kill.c,,-shared)
 $(call guest_program,module-misread.so,misread.c,,-shared)
-$(call objects,plain,tests/module/progs/kill.c tests/module/progs/misread.c): FILE_FLAGS := -fPIC
+$(call guest_program,module-pause-children.so,pause_children.c,,-shared)
+$(call objects,plain,$(patsubst %,tests/module/progs/%.c,kill misread pause_children)): FILE_FLAGS := -fPIC
 # Static, so that it also runs in a guest that has only busybox.
 $(call guest_program,badinput,badinput*.c,,-static)

@@ -6,6 +6,7 @@
  * by itself, because it cannot tell a wrong check from a bit that is stuck.
  */
 #include <err.h>
+#include <errno.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -37,10 +38,31 @@ void damage_found(const char *what)
 	_exit(1);
 }
 
-static void stop(int signo)
+/* The next child would get a copy of the same memory, and so would crash as well. */
+static void report_child_crash(void)
 {
+	static const char text[] =
+		"raft-etcd: a child process has crashed: test this machine's memory\n";
+
+	if (write(STDERR_FILENO, text, sizeof(text) - 1) < 0)
+		errno = 0;
+	if (!damage_is_ignored)
+		kill(daemon_pid, SIGNAL_DAMAGE);
+}
+
+/* Does the signal come from a fault of this process or its abort(), and not from kill(1)? */
+static bool is_crash(const siginfo_t *info)
+{
+	return info->si_code > 0 || info->si_pid == getpid();
+}
+
+static void stop(int signo, siginfo_t *info, void *context)
+{
+	(void)context;
 	if (getpid() == daemon_pid)
 		count_stop();
+	else if (is_crash(info))
+		report_child_crash();
 	if (signo != SIGNAL_DAMAGE)
 		raise(signo);
 	/* The first process of a container survives raise(). */
@@ -54,7 +76,10 @@ static void stop(int signo)
 void damage_catch(void (*count)(void))
 {
 	const int signals[] = { SIGNAL_DAMAGE, SIGSEGV, SIGBUS, SIGABRT };
-	struct sigaction action = { .sa_handler = stop, .sa_flags = SA_RESETHAND | SA_NODEFER };
+	struct sigaction action = {
+		.sa_sigaction = stop,
+		.sa_flags = SA_SIGINFO | SA_RESETHAND | SA_NODEFER,
+	};
 	struct sigaction inherited;
 
 	daemon_pid = getpid();

@@ -73,6 +73,68 @@ t_etcd_crash_counts() {
 }
 t "raft-etcd: a crash counts as a stop, and SIGTERM does not" t_etcd_crash_counts
 
+# paused_writer [OPTION...]: a lone daemon begins a snapshot, and its child $writer stops at once.
+paused_writer() {
+	cluster g 1 -s 2M
+	PAUSE_CHILDREN=$TMP/pause DAEMON_PRELOAD=$RAFT_TOOLS/module-pause-children.so daemon 1 "$@"
+	daemon_says 1 'stores format 4'
+	put_right 1
+	touch "$TMP/pause"
+	fill 2
+	next_writer
+}
+next_writer() { until_true has_new_writer; }
+has_new_writer() { local new; new=$(pgrep -r T -P "$(<"$TMP/pid1")") && [ "$new" != "${writer:-}" ] && writer=$new; }
+# Sets a bit in the empty link from the only version, whose revision is 2, to an older one.
+crash_writer() {
+	local zeros='\0\0\0\0\0\0\0' version
+	version="\\2$zeros\\2$zeros\\1$zeros\\0$zeros"
+	"$TOP/tests/module/progs/flip.py" "$writer" "$version\\0$zeros" "$version\\1$zeros"
+	kill -CONT "$writer"
+	daemon_says 1 'a child process has crashed'
+}
+# goes_on: the same daemon writes its snapshot at a later attempt.
+goes_on() {
+	next_writer
+	rm "$TMP/pause"
+	kill -CONT "$writer"
+	until_true at_least 1 snapshot 1
+	takes_writes 1
+	is "$(stops 1)" 0 "the stops"
+}
+
+t_etcd_writer_crashes() {
+	paused_writer --user nobody
+	crash_writer
+	daemon_says 1 '^exit 1$'
+	is "$(stops 1)" 1 "the stops"
+	daemon 1 --user nobody
+	within 10 value_is 1 $RIGHT
+}
+t "raft-etcd: a crash of the snapshot's writer ends the daemon" t_etcd_writer_crashes
+
+t_etcd_writer_crash_ignored() { paused_writer --ignore-damage; crash_writer; goes_on; }
+t "raft-etcd: ... except with --ignore-damage" t_etcd_writer_crash_ignored
+
+t_etcd_writer_killed() {
+	local signal
+	paused_writer
+	for signal in KILL SEGV ABRT; do
+		kill -$signal "$writer"
+		kill -CONT "$writer" || :
+		next_writer
+	done
+	prlimit --pid "$writer" --fsize=1
+	kill -CONT "$writer"
+	next_writer
+	prlimit --pid "$writer" --data=1
+	kill -CONT "$writer"
+	daemon_says 1 'Cannot allocate memory'
+	goes_on
+	! has_said 1 crashed || fail "the daemon reports a crash"
+}
+t "raft-etcd: a writer that is killed, or lacks disk or memory, ends no daemon" t_etcd_writer_killed
+
 # A release without checksums could save a flipped bit. Such a snapshot loads, but the next one
 # would lack keys.
 t_etcd_damage_repeats() {
