@@ -27,7 +27,7 @@ static int program_await(struct lead_node *node)
 	while (lead_disks_are_listed(node) && lead_has_remains(node)) {
 		if (lead_clock() >= kill_at + UNMOUNT_MS * RAFT_NS_PER_MS)
 			return lead_remains_refuse(node,
-						   ".  The node keeps running.  Use --force only if nothing of the service can write");
+						   ".  The node keeps running.  Use raftctl down --force only if nothing of the service can write");
 		/* Keeper and guard have killed it by now, unless they are frozen or dead. */
 		if (lead_clock() >= kill_at) {
 			lead_cgroup_kill(node);

@@ -53,6 +53,12 @@ static int group_down(const char *group, void *arg)
 	return code;
 }
 
+/* Stop @group as raftctl down does, for a command that restarts the node.  Returns an exit code. */
+int setup_down(const char *group)
+{
+	return group_down(group, &(struct down_options) { .transfer = true });
+}
+
 enum { OPT_NO_TRANSFER = 256 };
 
 static int ctl_stop(int argc, char **argv)

@@ -54,6 +54,37 @@ t_down_force() {
 }
 t "down --force stops such a node, so that the service moves" t_down_force 4
 
+resize_1() { ctl 1 resize "$RAFT_DIR/g.conf" 9M --node 1; }
+renumber_1() { ctl 1 renumber "$RAFT_DIR/g.conf" --node 1 1=10.77.0.1:7001; }
+files() { ls -s "$RAFT_DIR"; cat "$RAFT_DIR/g.conf"; }
+
+# restart_refused COMMAND: it fails beside a program that hangs, and changes no file.
+restart_refused() {
+	local before
+	hanging_write
+	before=$(files)
+	refused 1 'have not ended.*keeps running.*raftctl down --force' "$1"
+	still_awaited "after the refusal"
+	is "$(files)" "$before" "the files"
+	dmsetup resume db
+	keeper_says 2 'the service starts'
+	"$1"
+}
+t_down_resize_refused() { restart_refused resize_1; }
+t "resize refuses beside such a program, and works once that has ended" t_down_resize_refused 4
+t_down_renumber_refused() { restart_refused renumber_1; }
+t "so does renumber with a new port" t_down_renumber_refused 4
+
+t_down_resize_holder() {
+	program_on_1 "${ORDERLY[@]}"
+	resize_1
+	[ -e "$TMP/clean" ] || fail "the program was killed"
+	node_runs 1
+	keeper_says 2 'the service starts'
+	is "$(raft_log g 2 | grep -c '^lead release')" 1 "the releases"
+}
+t "resize on a sound holder lets its program stop in order" t_down_resize_holder 4
+
 # down_releases OPTION...: the next node need not wait as after a crash.
 down_releases() {
 	local claim
