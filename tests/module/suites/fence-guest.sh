@@ -205,6 +205,29 @@ story_mounted() { private_mount; ctl 1 transfer g 2; moved; sleep 10; }
 story_visited() { private_mount; visit; ctl 1 transfer g 2; sleep 20; }
 story_visited_frozen() { private_mount; visit; pkill -STOP -f 'raftctl lead.*--fence' --oldest; sleep 20; }
 
+# The program leaves a write in the cache of a raw disk, which something else keeps open.
+cached_write() {
+	truncate -s 1M $TMP/disk
+	echo "0 2048 linear $(losetup --find --show $TMP/disk) 0" | dmsetup create db
+	sleep 1d 3</dev/mapper/db &
+	cluster g 3 "Keys=$TMP/key"
+	until_true ctl 1 transfer g 1 >/dev/null
+	# shellcheck disable=SC2016
+	ctl 1 lead g --stop 2s --fence -- sh -ec 'exec 3<>/dev/mapper/db; printf old >&3; exec "$@"' - \
+		"$RAFT_TOOLS/module-ticker" "$TICKS" 1 &
+	starts
+	( service_at 2 --stop 2s ) &
+	sleep 2
+}
+story_cached() { cached_write; ctl 1 transfer g 2; moved; is "$(head -c 3 $TMP/disk)" old "the disk"; sleep 10; }
+story_cached_stalled() {
+	cached_write
+	dmsetup suspend --noflush --nolockfs db
+	touch "$LAB_OUT/doomed"
+	ctl 1 transfer g 2
+	sleep 20
+}
+
 story_cut() { three; doom; link down; sleep 20; }
 
 story_paused() { three; doom; echo pause >"$(hooks 1)"; sleep 20; }

@@ -48,6 +48,8 @@ RAFT_MUTANT=gate-not-offered story rtnl_ungated panics "a driver holds the netwo
 story mounted lives "no panic if the program's private mount ends with it"
 story visited panics "a visitor keeps the program's disk mounted"
 story visited_frozen panics "a visitor keeps that mount, and the keeper is frozen"
+story cached lives "no panic if a cached write reaches its raw disk in time"
+story cached_stalled panics "a cached write waits for a stalled disk"
 story cut panics "keeper and guard stand still, and the node is cut off"
 story paused panics "the module's own thread stands still, too"
 story again panics "the node leads again, in a later term"

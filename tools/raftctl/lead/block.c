@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * block.c - asks the kernel about a block device.
+ * block.c - asks the kernel about a block device, and empties its cache.
  */
 #include "node.h"
 
@@ -60,6 +60,12 @@ void lead_block_name(dev_t dev, char name[NAME_MAX])
 		device_path(dev, name);
 }
 
+/* Has open() failed for a reason that says nothing about the disk? */
+static bool lacks_resources(void)
+{
+	return errno == ENOMEM || errno == ENFILE;
+}
+
 /*
  * Is @dev mounted in any namespace, or still being unmounted?  An exclusive open then fails at
  * once, even if the disk hangs.  A lack of resources proves nothing, so it counts as mounted.
@@ -70,7 +76,7 @@ bool lead_block_is_claimed(dev_t dev)
 	int fd = open(device_path(dev, path), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
-		return errno == EBUSY || errno == ENOMEM || errno == ENFILE;
+		return errno == EBUSY || lacks_resources();
 	close(fd);
 	return false;
 }
@@ -89,4 +95,23 @@ bool lead_block_is_writing(dev_t dev)
 	    sscanf(block_read(dev, "inflight", text), "%u %u", &reads, &writes) != 2)
 		return false;
 	return writes || all > reads;
+}
+
+/*
+ * Write the dirty pages of @dev, wait for them, and drop all its pages.  fsync() would also send a
+ * flush, and so block on a disk that hangs but has nothing to write.  A write that fails is not
+ * repeated, so it counts as done.  Returns false if the caller must try again.
+ */
+bool lead_block_empty_cache(dev_t dev)
+{
+	char path[NAME_MAX];
+	int fd = open(device_path(dev, path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return !lacks_resources();
+	sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+			SYNC_FILE_RANGE_WAIT_AFTER);
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	close(fd);
+	return true;
 }

@@ -44,6 +44,7 @@ static bool start_check(struct lead *l)
 	pid = lead_process_fork(l, "the check");
 	if (pid) {
 		c->group = pid > 0 ? pid : 0;
+		c->session = c->group;
 		c->child = (struct lead_child) { c->group, LEAD_NOT_STARTED };
 		return pid > 0;
 	}

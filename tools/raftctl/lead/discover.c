@@ -18,7 +18,9 @@
 /**
  * struct search - one pass over the program's processes
  * @mounted: the disks in their namespaces
- * @raw: the disks that they have open
+ * @raw: the disks that they have open, in a process without an io_uring
+ * @uring: the disks that the other processes have open
+ * @check: the session of the last check, or 0
  * @own_namespace: the keeper's mount namespace
  * @last_namespace: the one that was read last
  * @processes: the processes seen so far
@@ -28,6 +30,8 @@
 struct search {
 	struct lead_devices mounted;
 	struct lead_devices raw;
+	struct lead_devices uring;
+	pid_t check;
 	ino_t own_namespace;
 	ino_t last_namespace;
 	unsigned int processes;
@@ -39,22 +43,40 @@ static struct lead_devices of_host;
 /* The number of processes whose files the next search skips. */
 static unsigned int resume;
 
+static void search_namespace(struct search *s, pid_t pid)
+{
+	lead_mounts_read(pid, true, &s->mounted);
+	if (!lead_mounts_are_hidden(pid))
+		return;
+	lead_mounts_read_hidden(pid, true, &s->mounted);
+	/* The keeper may have a changed root too, which hides some of the host's mounts. */
+	lead_mounts_read_hidden(getpid(), false, &of_host);
+}
+
 static void search_process(struct search *s, pid_t pid)
 {
-	ino_t namespace = lead_usage_namespace(pid);
+	ino_t namespace = lead_mounts_namespace(pid);
 
 	if (namespace && namespace != s->own_namespace && namespace != s->last_namespace) {
 		s->last_namespace = namespace;
-		lead_usage_mounted(pid, &s->mounted);
+		search_namespace(s, pid);
 	}
 	if (s->processes++ < resume || s->files >= FILES_PER_SEARCH)
 		return;
-	s->files += lead_usage_raw(pid, &s->raw);
+	s->files += lead_open_files_raw(pid, &s->raw, &s->uring);
 	s->resume = s->processes;
 }
 
-/* Search the control group @path, and those below it. */
-static void search_cgroup(struct search *s, const char *path)
+static bool is_for_hooks(const char *cgroup)
+{
+	return !strcmp(cgroup, LEAD_CGROUP_HOOK) || !strcmp(cgroup, LEAD_CGROUP_STANDBY);
+}
+
+/*
+ * Search the control group @path, and those below it.  Skip the check and the hooks, which may
+ * enter the namespace of another program.  @is_top says that @path is the service's own.
+ */
+static void search_cgroup(struct search *s, const char *path, bool is_top)
 {
 	const struct dirent *entry;
 	char below[PATH_MAX + NAME_MAX + 2];
@@ -67,16 +89,18 @@ static void search_cgroup(struct search *s, const char *path)
 	if (!pids)
 		return;
 	while (fscanf(pids, "%d", &pid) == 1)
-		search_process(s, pid);
+		if (!s->check || getsid(pid) != s->check)
+			search_process(s, pid);
 	fclose(pids);
 	dir = opendir(path);
 	if (!dir)
 		return;
 	while ((entry = readdir(dir))) {
-		if (entry->d_type != DT_DIR || *entry->d_name == '.')
+		if (entry->d_type != DT_DIR || *entry->d_name == '.' ||
+		    (is_top && is_for_hooks(entry->d_name)))
 			continue;
 		snprintf(below, sizeof(below), "%s/%s", path, entry->d_name);
-		search_cgroup(s, below);
+		search_cgroup(s, below, false);
 	}
 	closedir(dir);
 }
@@ -93,23 +117,26 @@ void lead_discover_begin(const struct lead_node *node)
 {
 	resume = 0;
 	of_host.n = 0;
-	lead_usage_of_host(&of_host);
+	lead_mounts_of_host(&of_host);
 	lead_disks_create(node);
 }
 
-void lead_discover(const struct lead_node *node)
+/* List the disks that the program uses now.  @check is the session of the last check, or 0. */
+void lead_discover(const struct lead_node *node, pid_t check)
 {
-	struct search s = { .own_namespace = lead_usage_namespace(getpid()) };
+	struct search s = { .check = check, .own_namespace = lead_mounts_namespace(getpid()) };
 
 	/* /proc then shows another PID namespace, as lead_descendants_adopt() has said. */
 	if (!node->keeper)
 		return;
-	search_cgroup(&s, node->cgroup);
+	search_cgroup(&s, node->cgroup, true);
 	resume = s.resume < s.processes ? s.resume : 0;
-	if (s.mounted.n || s.raw.n)
-		lead_usage_of_host(&of_host);
+	if (s.mounted.n || s.raw.n || s.uring.n)
+		lead_mounts_of_host(&of_host);
 	list_own(node, &s.mounted, 0);
-	list_own(node, &s.raw, RAFT_DISK_RAW);
+	list_own(node, &s.uring, RAFT_DISK_RAW);
+	list_own(node, &s.raw, LEAD_DISK_NO_URING);
 	free(s.mounted.all);
+	free(s.uring.all);
 	free(s.raw.all);
 }

@@ -87,8 +87,16 @@ void lead_disks_add(const struct lead_node *node, struct raft_ioc_disk id)
 	list_write(node, &list);
 }
 
-/* Fill @own with the listed disks that still exist, and that the host has not mounted since. */
-void lead_disks_read(const struct lead_node *node, struct raft_ioc_disks *own)
+static bool has_need(const struct lead_disk *disk, enum lead_disk_need need)
+{
+	if (need == LEAD_DISK_IDLE)
+		return disk->id.flags != LEAD_DISK_NO_URING;
+	return disk->id.flags & (RAFT_DISK_RAW | LEAD_DISK_NO_URING);
+}
+
+/* Fill @own with the listed disks that have @need and still exist, except the host's mounts. */
+void lead_disks_read(const struct lead_node *node, enum lead_disk_need need,
+		     struct raft_ioc_disks *own)
 {
 	struct lead_devices of_host = { };
 	struct disk_list list;
@@ -97,9 +105,9 @@ void lead_disks_read(const struct lead_node *node, struct raft_ioc_disks *own)
 	list_read(node, &list);
 	/* The slots fill from the first. */
 	if (list.slot[0].id.dev)
-		lead_usage_of_host(&of_host);
+		lead_mounts_of_host(&of_host);
 	for (const struct lead_disk *d = list.slot; d < list.slot + RAFT_DISKS_MAX; d++)
-		if (still_exists(d) && !lead_devices_have(&of_host, d->id.dev))
+		if (has_need(d, need) && still_exists(d) && !lead_devices_have(&of_host, d->id.dev))
 			own->disks[own->n_disks++] = d->id;
 	free(of_host.all);
 }

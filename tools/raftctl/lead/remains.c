@@ -4,9 +4,12 @@
  *
  * The end of the last process is not enough.  io_uring keeps its files and writes after their
  * process has exited.  A visitor, which is a process that has entered the program's mount namespace
- * from outside, keeps all its mounts.
+ * from outside, keeps all its mounts.  The page cache of a raw disk keeps writes too: see cache.c.
  */
 #include "node.h"
+
+#include <dirent.h>
+#include <stdlib.h>
 
 #include "attribute.h"
 
@@ -17,7 +20,7 @@ static bool find_busy_disk(const struct lead_node *node, struct raft_ioc_disk *d
 {
 	struct raft_ioc_disks own;
 
-	lead_disks_read(node, &own);
+	lead_disks_read(node, LEAD_DISK_IDLE, &own);
 	for (uint32_t i = 0; i < own.n_disks; i++) {
 		*disk = own.disks[i];
 		if (disk->flags & RAFT_DISK_RAW ? lead_block_is_writing(disk->dev) :
@@ -33,13 +36,28 @@ static bool find_busy_disk(const struct lead_node *node, struct raft_ioc_disk *d
  *
  * Only then may the claim be released, the fence be disarmed, or the node fall silent.
  *
- * Return: true if all its threads have exited, and the disks that only it has used are idle.
+ * Return: true if all its threads have exited, the disks that only it has used are idle, and their
+ * caches are empty.
  */
 bool lead_is_gone(const struct lead_node *node)
 {
 	struct raft_ioc_disk disk;
 
-	return lead_cgroup_empty(node) && !find_busy_disk(node, &disk);
+	return lead_cgroup_empty(node) && !find_busy_disk(node, &disk) && lead_cache_empty(node);
+}
+
+/*
+ * The module ends its report as soon as a stuck program has exited, and raftctl may be dead by
+ * then.  So start on the caches beside such a program, but not at each call.
+ */
+static void cache_empty_early(const struct lead_node *node)
+{
+	static uint64_t due;
+
+	if (lead_clock() < due || lead_cgroup_empty(node))
+		return;
+	due = lead_clock() + RAFT_NS_PER_S;
+	lead_cache_empty(node);
 }
 
 /*
@@ -51,13 +69,42 @@ void lead_remains_report(const struct lead_node *node)
 	struct raft_ioc_disks own;
 
 	lead_cgroup_report_survivors(node);
-	lead_disks_read(node, &own);
+	lead_disks_read(node, LEAD_DISK_IDLE, &own);
 	raft_ioc_disks(node->fd, &own);
+	cache_empty_early(node);
+}
+
+/* Without entering the namespace, a process can reach its files through /proc/PID/root. */
+static bool holds(pid_t pid, dev_t dev)
+{
+	struct lead_devices mounted = { };
+	bool found;
+
+	lead_mounts_read(pid, false, &mounted);
+	found = lead_devices_have(&mounted, dev) || lead_open_files_hold(pid, dev);
+	free(mounted.all);
+	return found;
+}
+
+/* Return a process that keeps @dev mounted, or 0 if none is found. */
+static pid_t find_holder(dev_t dev)
+{
+	const struct dirent *entry;
+	DIR *proc = opendir("/proc");
+	pid_t found = 0;
+
+	if (!proc)
+		return 0;
+	while (!found && (entry = readdir(proc)))
+		if (atoi(entry->d_name) > 0 && holds(atoi(entry->d_name), dev))
+			found = atoi(entry->d_name);
+	closedir(proc);
+	return found;
 }
 
 static void describe_mount(dev_t dev, const char *name, char text[LEAD_TEXT_MAX])
 {
-	pid_t pid = lead_usage_find_holder(dev);
+	pid_t pid = find_holder(dev);
 	char command[32];
 
 	if (!pid) {

@@ -138,6 +138,24 @@ t_disk_raw() {
 }
 t "a write through io_uring to a raw disk is awaited, also without the keeper" t_disk_raw 4
 
+t_disk_late_ring() {
+	local raw
+	part db 0 8
+	raw=$(losetup --find --show --direct-io=on $DB)
+	# shellcheck disable=SC2064
+	trap "dmsetup resume db; losetup -d $raw" EXIT
+	# shellcheck disable=SC2016
+	program_on_1 bash -c 'ulimit -n 2000; for fd in {4..1100}; do eval "exec $fd</dev/null"; done; exec "$@" 3<>"$2"' - \
+		"$RAFT_TOOLS/module-disk-writer" "$raw"
+	sleep 2
+	dmsetup suspend --noflush --nolockfs db
+	sleep 1
+	ctl 1 transfer g 2
+	still_awaited "beside the write"
+	moves_after dmsetup resume db
+}
+t "... and if the ring is beyond the files that a search reads" t_disk_late_ring 4
+
 # Reads take 20 seconds. dm-delay does not count the requests that it delays, but the disk above does.
 t_disk_raw_healthy() {
 	dmsetup create slow --table "0 16384 delay $(the_disk) 0 20000 $(the_disk) 0 0"
@@ -180,6 +198,78 @@ t_disk_propagated() {
 	moves_at_once
 }
 t "no move waits for a later mount of the host that has propagated to the program" t_disk_propagated 4
+
+# jail FOLDER: a command that changes its root to FOLDER at once, and sleeps.
+jail() { echo "python3 -Sc 'import os, time; os.chroot(\"$1\"); time.sleep(86400)'"; }
+
+# The mount happens between two searches, so none of them sees it before the chroot.
+t_disk_chroot() {
+	file_system
+	in_namespace "sleep 12; $MOUNT; cd /mnt/tdb; mkdir jail; exec $(jail "$TMP")"
+	sleep 20
+	visit
+	eval "$(jail "/proc/$program/cwd/jail") &"
+	until_true test "/proc/$!/root" -ef "/proc/$program/cwd/jail"
+	ctl 1 transfer g 2
+	still_awaited "beside the visitors"
+	kill "$visitor"
+	keeper_says 1 "$DB is still mounted, and process $! "
+	moves_after kill $!
+}
+t "a chroot hides neither the program's disk nor a visitor" t_disk_chroot 4
+
+# The keeper's namespace has a disk that neither the keeper nor init can see.
+t_disk_chroot_keeper() {
+	image "$TMP/outside"
+	holder_at() {
+		exec nsenter "--net=/run/netns/n$1" unshare --mount sh -ec "mount -m --rbind / /mnt/troot
+			[ $1 != 1 ] || mount -m -o loop $TMP/outside /mnt/toutside; exec chroot /mnt/troot \"\$@\"" - "$RAFT_TOOLS/raftctl" lead g "${@:2}"
+	}
+	file_system
+	in_namespace "$MOUNT; exec $(jail "$TMP")"
+	moves_at_once
+}
+t "a program in a chroot moves at once without a visitor, even if its keeper is in one too" t_disk_chroot_keeper 4
+
+# enters_container OPTION: the command of OPTION looks into a container that has a private disk.
+enters_container() {
+	local container
+	image "$TMP/foreign"
+	unshare --mount sh -ec "mount -m -o loop $TMP/foreign /mnt/tforeign; exec sleep 1d" &
+	container=$!
+	until_true grep -q /mnt/tforeign /proc/$container/mounts
+	# shellcheck disable=SC2034 # program_on_1 reads it
+	OPTIONS=("$1" "nsenter -m -r -t $container sleep $2")
+	program_on_1 sleep 1d
+	sleep 12
+}
+t_disk_of_check() { enters_container --check 1.9; moves_at_once; }
+t "no move waits for the disk of a container that the check enters" t_disk_of_check 4
+
+# The hook runs again after the link's return, and so beside the program.
+t_disk_of_hook() {
+	enters_container --post-up 7
+	ip -n n1 address del 10.88.0.100/32 dev eth1
+	keeper_says 1 'post-up is repeated'
+	sleep 8
+	moves_at_once
+}
+t "... or that a hook enters" t_disk_of_hook 4
+
+t_disk_for_host() {
+	file_system
+	mount -m -t tmpfs --make-shared none /mnt/tshared
+	mkdir /mnt/tshared/db
+	# shellcheck disable=SC2034
+	OPTIONS=(--start 2s --check 'test -s /mnt/tshared/db/data')
+	program_on_1 sh -ec "mount $DB /mnt/tshared/db; trap 'umount /mnt/tshared/db; exit' TERM
+		echo row >/mnt/tshared/db/data; sleep 1d & wait"
+	sleep 10
+	is "$(cat /mnt/tshared/db/data) $(n_starts)" "row 1" "the host's view, and the starts"
+	moves_at_once
+	! mountpoint -q /mnt/tshared/db || fail "the disk is still mounted"
+}
+t "a program can mount its disk for the host and for its check" t_disk_for_host 4
 
 t_disk_loop() {
 	file_system

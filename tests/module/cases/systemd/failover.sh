@@ -66,6 +66,29 @@ t_task_change_options() {
 }
 t "the manual's change of options interrupts the service once" t_task_change_options
 
+# Something else keeps the raw disk open, so no close empties its cache.
+t_units_cached_write() {
+	local i on_disk="dd if=/dev/mapper/other bs=4k count=1 iflag=direct status=none"
+	part db 0 1
+	part other 0 1
+	sleep 1d 3</dev/mapper/db &
+	demo 3
+	until_true ctl 1 transfer demo 1
+	echo 'exec 3<>/dev/mapper/db; printf $1 >&3; exec sleep 1d' >"$TMP/program"
+	for i in 1 2; do
+		at $i "raftctl lead demo --enable -- sh $TMP/program node$i"
+		until_true runs_on 1
+	done
+	sleep 2
+	at 1 'systemctl stop raft-lead@demo'
+	is "$($on_disk | head -c 5)" node1 "the disk after the unit's stop"
+	until_true runs_on 2
+	sleep 2
+	at 2 'systemctl kill --signal KILL raft-lead@demo; systemctl stop raft-lead@demo'
+	is "$($on_disk | head -c 5)" node2 "the disk after the kill of all the unit's processes"
+}
+t "a stop of the unit writes the cache of a raw disk, even after a kill" t_units_cached_write
+
 t_units_stuck_program() {
 	local i command
 	echo 'blocked for more than' >>"$LAB_EXPECT"
