@@ -57,6 +57,7 @@ int leave_units_disable(const struct leave *l);
 
 /* leave_files.c */
 int leave_files_record(struct leave *l);
+void leave_files_note_unit(const struct leave *l, const char *unit);
 int leave_files_move(const struct leave *l);
 
 #endif /* _RAFTCTL_LEAVE_H */

@@ -180,6 +180,19 @@ static void note_copy(const struct leave *l, const char *path)
 		setup_file_write(aside, text, 0644);
 }
 
+/*
+ * Leave an empty file beside the moved configuration, so that a new node is reminded of @unit. The
+ * file is hidden, because it is not one to move back.
+ */
+void leave_files_note_unit(const struct leave *l, const char *unit)
+{
+	char path[PATH_MAX], aside[ASIDE_MAX];
+
+	snprintf(path, sizeof(path), RAFT_CONF_DIR "/.%s.disabled", unit);
+	if (!folder_make(aside_path(l, path, aside)))
+		setup_file_write(aside, "", 0644);
+}
+
 static int others_move(const struct leave *l)
 {
 	char path[PATH_MAX];

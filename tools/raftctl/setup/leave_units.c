@@ -160,6 +160,7 @@ static bool unit_disable(const struct leave *l, const char *unit)
 	/* Print this first, because a repeated command cannot tell that the unit was enabled. */
 	printf("Disabling a unit. To use it again: systemctl enable --now %s\n", unit);
 	fflush(stdout);
+	leave_files_note_unit(l, unit);
 	return ctl_systemctl_unit(l->name, "disable", unit, NULL);
 }
 

@@ -73,15 +73,40 @@ static void settings_remind(const char *name)
 	globfree(&left);
 }
 
+/* Has raftctl leave ever disabled the instance of this @template for the group @name? */
+static bool was_disabled(const char *name, const char *template)
+{
+	char pattern[PATH_MAX];
+	glob_t found;
+	bool was;
+
+	snprintf(pattern, sizeof(pattern), RAFT_CONF_DIR "/%s.left-*/.%s@*.disabled", name,
+		 template);
+	was = !glob(pattern, GLOB_NOSORT, NULL, &found);
+	globfree(&found);
+	return was;
+}
+
+/* Enabling the units unasked could start a service on data that nobody has checked. */
+static void units_remind(const char *name)
+{
+	static const struct { const char *template, *suffix; } units[] = {
+		{ "raft-lead", "" }, { "raft-etcd", "" }, { "raft-backup", ".timer" },
+	};
+	char list[ARRAY_SIZE(units) * NAME_MAX], *end = list;
+
+	for (size_t i = 0; i < ARRAY_SIZE(units); i++)
+		if (was_disabled(name, units[i].template))
+			end += sprintf(end, "%s%s@%s%s", end > list ? ", " : "", units[i].template,
+				       name, units[i].suffix);
+	if (end > list)
+		ctl_warn("%s: the units that raftctl leave disabled stay disabled.  Run systemctl enable --now for those that you use: %s",
+			 name, list);
+}
+
 void setup_left_remind(const char *name)
 {
 	fflush(stdout);
 	settings_remind(name);
-	/*
-	 * Nothing records which units were enabled, and enabling them unasked could start a service
-	 * on data that nobody has checked.
-	 */
-	if (ctl_systemd_runs())
-		ctl_warn("%s: the units that raftctl leave disabled stay disabled.  Run systemctl enable --now for those that you use: raft-lead@%s, raft-etcd@%s, raft-backup@%s.timer",
-			 name, name, name, name);
+	units_remind(name);
 }

@@ -41,6 +41,17 @@ t_unit_leave() {
 }
 t "leave stops the service before the removal, and its units come back as it says" t_unit_leave 2
 
+t_unit_leave_reminds() {
+	demo 1
+	at 1 "raftctl backup demo $TMP/backup; raftctl leave demo --force"
+	at 1 "raftctl restore demo $TMP/backup" 2>"$TMP/err"
+	is "$(matching disabled cat "$TMP/err")" "" "the reminder of a group without further units"
+	at 1 'systemctl enable raft-etcd@demo; raftctl leave demo --force'
+	restart_machine 1
+	succeeds_saying 'stay disabled.*you use: raft-etcd@demo$' systemd_on 1 "raftctl restore demo $TMP/backup"
+}
+t "a restore reminds only of the units that leave has disabled, also after a reboot" t_unit_leave_reminds 1
+
 t_unit_leave_refused() {
 	demo 2
 	at 1 'raftctl lead demo --enable -- /bin/sleep infinity; systemctl start raft-etcd@demo'
