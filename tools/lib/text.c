@@ -696,6 +696,17 @@ bool raft_utf8_valid(const void *data, size_t len)
 	return true;
 }
 
+/* The length of the character at @s, or 0 if it is invalid or a control character. */
+static size_t printable_char(const unsigned char *s, size_t len)
+{
+	size_t n;
+
+	if (*s < 0x80)
+		return (*s >= ' ' && *s != 0x7f) || *s == '\t';
+	n = utf8_char(s, len);
+	return n == 2 && s[0] == 0xc2 && s[1] < 0xa0 ? 0 : n;
+}
+
 /**
  * raft_text_write() - print a command safely on a terminal
  * @out: output stream
@@ -707,17 +718,18 @@ bool raft_utf8_valid(const void *data, size_t len)
  */
 void raft_text_write(FILE *out, const void *data, size_t len)
 {
-	const unsigned char *s = data;
-	size_t n;
+	const unsigned char *s = data, *end = s + len, *plain = s;
 
-	for (; len; s += n, len -= n) {
-		n = utf8_char(s, len);
-		if (n > 2 || (n == 2 && (s[0] != 0xc2 || s[1] >= 0xa0)) ||
-		    (n == 1 && ((*s >= ' ' && *s != 0x7f) || *s == '\t'))) {
-			fwrite(s, 1, n, out);
+	while (s < end) {
+		size_t n = printable_char(s, end - s);
+
+		s += n;
+		if (n)
 			continue;
-		}
-		n = 1;
+		fwrite(plain, 1, s - plain, out);
 		fprintf(out, "\\x%02x", *s);
+		plain = ++s;
 	}
+	if (len)
+		fwrite(plain, 1, end - plain, out);
 }

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * progress.c - one line on stderr that shows the progress of a long operation.
  *
@@ -6,12 +6,16 @@
  *
  * The line is redrawn with a carriage return and spaces, which every terminal understands.
  */
-#include "common.h"
+#include "progress.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
+
+#include "text.h"
 
 #define DELAY_NS	(500 * RAFT_NS_PER_MS)
 #define REDRAW_NS	(200 * RAFT_NS_PER_MS)
@@ -72,7 +76,8 @@ static const char *amount(uint64_t n, char buf[AMOUNT_LEN])
 
 void progress_update(uint64_t done, uint64_t total)
 {
-	const char *unit = line.unit == PROGRESS_ENTRIES ? " entries" : "";
+	static const char *const units[] = { "", " entries", " files" };
+	const char *unit = units[line.unit];
 	char text[200], part[AMOUNT_LEN], whole[AMOUNT_LEN], left[AMOUNT_LEN] = "";
 	double seconds;
 	uint64_t now;
