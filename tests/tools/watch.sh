@@ -191,4 +191,23 @@ print(json.dumps({"rule_files": [sys.argv[1] + "/alerts.yml"], "tests": [{
 END
 run "$promtool" test rules "$tmp/dashboard.yml"
 is "$rc" 0 "the dashboard shows an alert about old metrics"
+
+# A real etcd has the same first two metrics, and a node that takes no backups has the time 0.
+python3 - "$dist" >"$tmp/dashboard.yml" <<'END'
+import json, sys
+queries = {panel["title"]: panel["targets"][0]["expr"].replace("$group", "(demo)")
+           for panel in json.load(open(sys.argv[1] + "/dashboard.json"))["panels"]}
+series = {'raft_etcd_leases{instance="a"}': 0,
+          **{f'etcd_mvcc_db_total_size_in_bytes{{instance="{i}"}}': 64 for i in "ab"},
+          **{f'etcd_server_quota_backend_bytes{{instance="{i}"}}': 256 for i in "ab"},
+          **{f'raft_backup_success_timestamp_seconds{{group="demo",node="{n}"}}': 100 * n for n in (0, 1)}}
+wanted = {"raft-etcd's store": ('{instance="a"}', 0.25), "Age of the last backup": ('{group="demo",node="1"}', 200)}
+print(json.dumps({"tests": [{
+    "interval": "1m",
+    "input_series": [{"series": name, "values": f"{value}x10"} for name, value in series.items()],
+    "promql_expr_test": [{"expr": queries[title], "eval_time": "5m", "exp_samples": [{"labels": labels, "value": value}]}
+                         for title, (labels, value) in wanted.items()]}]}))
+END
+run "$promtool" test rules "$tmp/dashboard.yml"
+is "$rc" 0 "the dashboard shows raft-etcd's store against its quota, and the age of the last backup"
 tap_done
