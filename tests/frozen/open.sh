@@ -178,6 +178,7 @@ t_backups() {
 	has_total 4
 	daemon_up 4
 	has_store 4
+	succeeds_saying 'end at revision 15,' "$RAFT_TOOLS/raft-etcd" history "$KEPT/store.backup"
 	[ ! -e "$EXPECTED/members" ] || refuses_second_restore
 }
 

@@ -19,7 +19,8 @@ import sys
 FLOORS = {
     "kmod": ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
              "format"],
-    "tools/etcd": ["", "import", "api", "replica", "store", "net", "codec", "base"],
+    "tools/etcd": ["", "history", "import", "remote", "api", "replica", "store", "net", "codec",
+                   "base"],
     "tools/raftctl": ["", "setup", "status", "lead", "backups", "log", "group", "disk", "common"],
     "tools/sim": ["", "fuzz", "run", "world", "check", "state", "scenario"],
 }

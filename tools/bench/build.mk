@@ -9,6 +9,8 @@ $(call program,bench-span,plain,$(call bench_src,span.c),-lm)
 $(call program,bench-libraft,plain,$(call bench_src,libraft_node.c),-lraft -luv -lm)
 $(call program,bench-etcd,plain,$(call bench_src,etcd_client.c etcd_calls.c grpc.c),-lnghttp2 -lm)
 $(call program,bench-snapshot,plain,tools/bench/snapshot.c $(IOC_SRC) $(RAFTKO_DEVICE_SRC),-pthread)
+$(call program,bench-history_day,plain,tools/bench/history_day.c $(ETCD_STORE) $(TEXT_SRC) \
+	tools/lib/backup_folder.c tools/lib/backup_format.c,$(ETCD_STORE_LIBS))
 $(B)/bench-libraft-trixie: tools/bench/libraft_node.c $(call objects,plain,$(call bench_src))
 	usr=$$(tools/bench/peers.sh) && $(COMPILER_plain) $(HOSTFLAGS_EXTRA) $(INCLUDES) \
 		-isystem "$$usr/include" -o $@ $^ "$$usr/lib/libraft.a" -llz4 -luv -lm

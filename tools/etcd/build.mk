@@ -5,8 +5,8 @@ ETCD_STORE := $(call etcd_floors,store codec base)
 ETCD_STORE_LIBS := -lsodium -lcrypto
 # Tests replace module.c.
 ETCD_SERVICES := $(filter-out %/module.c,$(call etcd_floors,api replica net)) $(BACKUP_SRC)
-ETCD_DAEMON := $(sort $(wildcard tools/etcd/*.c)) $(call etcd_floors,import) $(ETCD_SERVICES) \
-	tools/lib/notify.c
+ETCD_DAEMON := $(sort $(wildcard tools/etcd/*.c)) $(call etcd_floors,history import remote) \
+	$(ETCD_SERVICES) $(addprefix tools/lib/,backup_folder.c notify.c progress.c)
 
 # llhttp, or http_parser on a system without it.
 ifndef HTTP_PARSER

@@ -19,7 +19,7 @@ extern struct options options;
 int64_t duration_parse(const char *option, const char *text);
 void options_parse(int argc, char **argv);
 
-/* import_options.c */
-int import_main(int argc, char **argv);
+/* subcommands.c */
+void subcommand_run(int argc, char **argv);
 
 #endif /* _RAFT_ETCD_OPTIONS_H */

@@ -63,6 +63,28 @@ bool rko_header_is_intact(const struct raftko *r, int fd)
 	       !memcmp(header.name, r->name, sizeof(header.name));
 }
 
+/*
+ * Move @in past the header, if it has one.  Returns 0, -EPROTO for a newer format, -EMEDIUMTYPE if
+ * the state machine is not called @name, or -EBADMSG.
+ */
+int rko_header_skip(FILE *in, const char *name)
+{
+	struct stored_result stored;
+	struct header header;
+
+	if (!fread(&header, sizeof(header), 1, in) || memcmp(header.magic, MAGIC, strlen(MAGIC)))
+		return fseek(in, 0, SEEK_SET) ? -EBADMSG : 0;
+	if (le32toh(header.version) != VERSION)
+		return -EPROTO;
+	if (strncmp(header.name, name, sizeof(header.name)))
+		return -EMEDIUMTYPE;
+	for (uint32_t i = 0; i < le32toh(header.results); i++)
+		if (!fread(&stored, sizeof(stored), 1, in) ||
+		    fseek(in, rko_result_bytes(le32toh(stored.len)), SEEK_CUR))
+			return -EBADMSG;
+	return 0;
+}
+
 static bool read_result(struct raftko *r, FILE *in, bool keep)
 {
 	struct stored_result stored;

@@ -47,7 +47,7 @@ static struct list leases_list(struct source *s, struct arena *a)
  */
 static int64_t header_read(struct source *s)
 {
-	struct header now = source_header(s);
+	struct header now = remote_header(s->remote);
 
 	if (now.raft_term == s->term)
 		return now.revision;
@@ -190,7 +190,7 @@ void changes_begin(struct source *s)
 	struct list leases;
 
 	s->began_ms = clock_ms();
-	s->term = source_header(s).raft_term;
+	s->term = remote_header(s->remote).raft_term;
 	leases = leases_list(s, &a);
 	source_set_leases(s, &leases);
 	arena_free(&a);

@@ -238,7 +238,7 @@ void import_run(struct remote *from, struct remote *to)
 	has_users = source_has_users(&source);
 	source_note_corruption(&source);
 	/* Refuse a corrupt member now, while the destination is untouched. */
-	source_header(&source);
+	remote_header(source.remote);
 	while (!copy(was_importing)) {
 		changes_resume(&source);
 		/*

@@ -21,8 +21,6 @@
 #define KEYS_PER_CALL	500	/* a call costs about as much as a walk over so many keys */
 
 /* A single NUL byte: the smallest key, or as a range end, no upper bound. */
-const struct bytes key_nul = { "", 1 };
-
 static size_t shared_bits(struct bytes a, struct bytes b)
 {
 	size_t n, len = MIN(a.len, b.len);

@@ -21,7 +21,6 @@ struct cursor {
 	int64_t keys_left, sparse_pages;
 };
 
-extern const struct bytes key_nul;
 bool cursor_advance(struct cursor *c, struct range *page, const struct range_answer *answer);
 void cursor_free(struct cursor *c);
 

@@ -6,76 +6,16 @@
  *   changes.c  noticing a client of etcd
  *   source.c   reading etcd at one revision
  *   cursor.c   the range of each page of keys
- *   remote.c   calls with a login, retries and a choice of endpoints
- *   channel.c  one gRPC call at a time
- *   dial.c     endpoints, TCP and TLS
  *
  * All of it blocks.  A function that cannot return an error prints it, and exits.
  */
 #ifndef _RAFT_ETCD_IMPORT_H
 #define _RAFT_ETCD_IMPORT_H
 
-#include <openssl/ssl.h>
-
+#include "../remote/remote.h"
 #include "cursor.h"
 
 #define STOP_CLIENTS	"during the import: stop all clients of the source"
-
-struct endpoint {
-	const char *url, *authority, *host, *port;
-	bool uses_tls;
-};
-
-/**
- * struct channel - a connection
- * @token: from the login, or NULL
- * @stream: id of the current call
- * @out: the unsent part of its request
- * @in: the unread part of its responses
- * @code: its gRPC status, with the message @error
- * @has_answered: some call has got a status, perhaps on an earlier connection
- */
-struct channel {
-	const struct endpoint *endpoint;
-	BIO *bio;
-	struct nghttp2_session *session;
-	char *token;
-	int32_t stream;
-	struct buffer out, in;
-	bool has_ended, has_answered;
-	int code;
-	char error[512];
-};
-
-/**
- * struct remote - the source or the destination, with etcdctl's options
- * @role: "the source" or "the destination", for messages
- * @prefix: prefix of its command-line options: "" or "dest-"
- * @wants_tls: use TLS for endpoints without a scheme
- * @current: index in @endpoints
- * @cluster_id: the cluster id in the first response
- * @corrupt: the ids of the members that have a CORRUPT alarm, as uint64_t
- */
-struct remote {
-	const char *role, *prefix;
-	const char *cacert, *cert, *key, *user, *password;
-	bool wants_tls, skips_verify;
-	int64_t dial_ms, command_ms;
-	struct arena memory;
-	struct list endpoints;
-	size_t current;
-	SSL_CTX *tls;
-	struct channel channel;
-	uint64_t cluster_id;
-	struct list corrupt;
-};
-
-struct rpc {
-	const char *method;
-	const struct message *request, *response;
-	bool is_stream;
-	bool is_headerless;	/* some versions of etcd send this response without a header */
-};
 
 /**
  * struct source_lease - a lease of etcd
@@ -130,27 +70,10 @@ int64_t clock_ms(void);
 _Noreturn void key_fail(struct bytes key, const char *problem);
 struct source_lease *source_lease(const struct source *s, int64_t id);
 void source_set_leases(struct source *s, const struct list *ids);
-struct header source_header(struct source *s);
 bool source_is_compacted(struct source *s, int64_t revision);
 void source_pin(struct source *s);
 bool source_scan(struct source *s, void (*visit)(const struct list *kvs));
 bool source_has_users(struct source *s);
 void source_note_corruption(struct source *s);
-
-/* remote.c */
-_Noreturn void remote_fail(const struct remote *r);
-void *remote_try(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a);
-void *remote_call(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a);
-
-/* channel.c */
-void channel_open(struct channel *c, BIO *bio);
-void channel_close(struct channel *c);
-void *channel_call(struct channel *c, const struct rpc *rpc, const void *request, struct arena *a);
-void *channel_next(struct channel *c, const struct rpc *rpc, struct arena *a);
-
-/* dial.c */
-void endpoints_parse(struct remote *r, const char *text);
-const char *io_error(void);
-BIO *dial(struct remote *r, const struct endpoint *e, const char **error);
 
 #endif /* _RAFT_ETCD_IMPORT_H */

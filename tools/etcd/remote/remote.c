@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * remote.c - gRPC calls to the source or the destination of an import.
+ * remote.c - gRPC calls to a server of etcd's API.
  *
  * A call is retried after an election, an expired token, or the loss of one of several endpoints.
  * So each request must be safe to repeat.
@@ -10,10 +10,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "import.h"
+#include "remote.h"
 
 #define RETRIES		10
 #define PAUSE_US	100000		/* multiplied by the retry count */
+
+const struct rpc range_rpc = {
+	"/etcdserverpb.KV/Range", &range_message, &range_answer_message
+};
 
 _Noreturn void remote_fail(const struct remote *r)
 {
@@ -121,4 +125,18 @@ void *remote_call(struct remote *r, const struct rpc *rpc, const void *request, 
 	if (!response)
 		remote_fail(r);
 	return response;
+}
+
+/* The header of a linearizable read. */
+struct header remote_header(struct remote *r)
+{
+	struct range one = { key_nul, .count_only = true };
+	const struct range_answer *answer;
+	struct arena a = {};
+	struct header header;
+
+	answer = remote_call(r, &range_rpc, &one, &a);
+	header = *answer->header;
+	arena_free(&a);
+	return header;
 }

@@ -13,7 +13,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "import.h"
+#include "remote.h"
 #include "text.h"
 
 /* Explains the last failure of OpenSSL or of a socket. */

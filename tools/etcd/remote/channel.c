@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "import.h"
+#include "remote.h"
 
 #define PREFIX_BYTES	5		/* message prefix: compression flag and length */
 #define RESPONSE_MAX	(32 << 20)
