@@ -345,7 +345,7 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 	}
 	if (raft_share_is_contended(rq))
 		raft_share_charge(rq, RAFT_QUEUE_ASYNC,
-				 (struct raft_room) { i, aw->accepted_bytes - before });
+				  (struct raft_room) { i, aw->accepted_bytes - before });
 	/* With entries in flight, the log's free space is underestimated, so retry on -ENOSPC. */
 	aw->blocked = up->refused == -EAGAIN || (up->refused == -ENOSPC && aw->n_accepted);
 	WRITE_ONCE(aw->waiting, aw->blocked);
