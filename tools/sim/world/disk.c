@@ -498,7 +498,8 @@ static void report(struct sim *s, struct sim_node *n, u64 seq, u64 index,
 	sim_trace(s, "node %u: durable up to write %llu, entry %llu.%llu",
 		  n->id, (unsigned long long)seq, (unsigned long long)index,
 		  (unsigned long long)term);
-	sim_item(s, n, &item);
+	if (!sim_late_keeps(s, n, &item))
+		sim_item(s, n, &item);
 }
 
 /* Report that a part of a snapshot is durable, or that the snapshot is current. */

@@ -159,6 +159,8 @@ static void prop_step(struct sim *s, struct sim_node *n,
 	}
 	ev.propose.entries = e;
 	ev.propose.n = count;
+	ev.propose.no_room = s->swarm && sim_chance(s, SIM_MILLION / 50);
+	s->count->crowded += ev.propose.no_room;
 	sim_event(s, n, &ev);
 	free(e);
 	n->n_own = before + s->accepted;
