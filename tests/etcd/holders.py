@@ -29,18 +29,21 @@ def ask(node, path, **fields):
 
 
 def hold(node, dice):
+    """A TTL counts from the request, because the answer can be under way for seconds."""
+    asked = time.monotonic()
     answer = ask(node, "grant", TTL=TTL)
     lease, ttl = answer["ID"], int(answer["TTL"])
     while ttl > 0:
-        until = time.monotonic() + ttl
+        until = asked + ttl
         if dice.random() < 0.3:
-            time.sleep(ttl - MARGIN)
+            time.sleep(max(0, until - MARGIN - time.monotonic()))
             other = dice.choice([x for x in NODES if x != node])
             if ask(other, "timetolive", ID=lease).get("TTL") == "-1":
                 break
             kept.append(ttl)
             return
         time.sleep(dice.random() / 2)
+        asked = time.monotonic()
         ttl = int(ask(node, "keepalive", ID=lease).get("TTL", 0))
     if (early := until - time.monotonic()) > 0:
         broken.append(f"lease {lease} of node {node} was gone {early:.2f} s before {until:.2f}")
