@@ -261,6 +261,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 		{ "follows", SCN_COND_FOLLOWS, cond_number },
 		{ "commit", SCN_COND_COMMIT, cond_number },
 		{ "last", SCN_COND_LAST, cond_number },
+		{ "lacks", SCN_COND_LACKS, cond_number },
 		{ "log", SCN_COND_LOG, cond_log },
 		{ "applied", SCN_COND_APPLIED, cond_applied },
 		{ "voters", SCN_COND_VOTERS, cond_members },
