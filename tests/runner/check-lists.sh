@@ -33,16 +33,29 @@ lists() {
 		same_words "$(parts_of "$1" | sed -n "s/^[^ ]* $2:\([^ ]*\)\$/\1/p")" "${*:3}"
 }
 
-# The step "upgrade" has cases of its own.
-named_cases() { parts_of "$1" | awk '$2 != "upgrade"' | grep -oP ' \Kt_\w+'; }
+# The steps "upgrade" and "histories" have cases of their own.
+named_cases() { parts_of "$1" | awk '$2 !~ /^(upgrade$|histories:)/' | grep -oP ' \Kt_\w+'; }
 # shellcheck disable=SC2046
 cases_exist() { tests/module/plan.py named vm $(named_cases "$1") >/dev/null; }
 
 # A long case runs only by name.
 has_long_cases() {
 	local long
-	long=$(grep -ohP '^long ".*" \Kt_\w+' tests/module/cases/*/*.sh)
-	same_words "$(named_cases full | grep -xF "$long")" "$long"
+	long=$(grep -ohP '^long ".*" \Kt_\w+' tests/module/cases/*/*.sh tests/module/suites/*.sh)
+	same_words "$(parts_of full | grep -oP ' \Kt_\w+' | grep -xF "$long")" "$long"
+}
+
+# Prints the file names in the functions of steps.sh that check-full calls, except in a branch "long)".
+scripts_of_full() {
+	local step
+	for step in $(parts_of full | cut -d' ' -f2 | cut -d: -f1 | sort -u | tr - _); do
+		sed -n "/^$step() {.*}\$/{p;q}; /^$step() {/,/^}/{/^\tlong)/,/;;/d;p}" tests/steps.sh
+	done | grep -oP '\$suites/\K[\w-]+\.sh'
+}
+
+# A suite is a script that some step starts. Two test no product: KCSAN repeats cases, and the other tests a benchmark.
+has_suites() {
+	same_words "$(scripts_of_full) races.sh bench-hosts.sh" "$(grep -oP '\$suites/\K[\w-]+\.sh' tests/steps.sh)"
 }
 
 folders() { cut -d/ -f1 | uniq; }
@@ -55,6 +68,7 @@ for tier in "${TIERS[@]}"; do
 done
 tap_check "the lists have each step, and no other" same_words "$(listed_steps)" "$(grep -o '^[a-z][^ ]*' tests/runner/steps.txt)"
 tap_check "check-full names each long case" has_long_cases
+tap_check "check-full runs each suite" has_suites
 lists full cases-sim "$(tests/module/plan.py files sim)"
 lists full cases-lts "$(tests/module/plan.py files sim | grep ^lead/)"
 lists full cases-real "$(tests/module/plan.py files real)"
