@@ -427,10 +427,11 @@ static void case_boot(struct disk_env *env)
 	env->st.incarnation = 6150000000000000000ULL;
 	env->st.history = 77;
 	env->st.conflict = 5;
+	env->st.vm_id = 9;
 	img_next_state(env);
 	img_boot(env);
 	CASE_EXPECT(env, env->st.incarnation == 1000);
-	CASE_EXPECT(env, env->st.history == 77 && env->st.conflict == 5);
+	CASE_EXPECT(env, env->st.history == 77 && env->st.conflict == 5 && env->st.vm_id == 9);
 	expect_clean(env, 6);
 }
 

@@ -11,7 +11,7 @@ LOG=/run/t.log TEST_LIMIT=900
 set +e
 touch "$LAB_EXPECT"
 only=("$1")
-for file in module/shared runbooks/{deployment,watch,operator,cases,release,program,packages,playbooks}; do
+for file in module/{shared,vm_ids} runbooks/{deployment,watch,operator,cases,release,program,packages,playbooks}; do
 	# shellcheck disable=SC1090
 	. "$TOP/tests/$file.sh"
 done

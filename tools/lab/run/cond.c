@@ -324,6 +324,8 @@ static bool number_is(struct run *r, const struct scn_cond *c, char *got,
 		v = st.last;
 	else if (c->type == SCN_COND_LACKS)
 		v = st.reach;
+	else if (c->type == SCN_COND_DOUBT)
+		v = !!(st.state & RAFT_STATUS_RESTORED);
 	return say(scenario_compare(c->cmp, v, c->value), got, size, "%llu",
 		   (unsigned long long)v);
 }
@@ -397,6 +399,7 @@ bool run_cond(struct run *r, const struct scn_cond *c, char *got, size_t size)
 	case SCN_COND_COMMIT:
 	case SCN_COND_LAST:
 	case SCN_COND_LACKS:
+	case SCN_COND_DOUBT:
 		return number_is(r, c, got, size);
 	case SCN_COND_ALARM:
 		return alarm_is(r, c, got, size);

@@ -128,6 +128,8 @@ static bool cond_number(struct sim *s, const struct scn_cond *c,
 		value = n->st.commit;
 	else if (c->type == SCN_COND_LACKS)
 		value = n->st.reach;
+	else if (c->type == SCN_COND_DOUBT)
+		value = n->st.restored && n->st.lost;
 	else if (c->type == SCN_COND_CACHED)
 		value = n->st.last + 1 - n->st.window;
 	else if (c->type == SCN_COND_SENT)
@@ -363,6 +365,7 @@ bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size)
 	case SCN_COND_COMMIT:
 	case SCN_COND_LAST:
 	case SCN_COND_LACKS:
+	case SCN_COND_DOUBT:
 	case SCN_COND_CACHED:
 	case SCN_COND_SENT:
 		return cond_number(s, c, &text);

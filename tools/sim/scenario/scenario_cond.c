@@ -262,6 +262,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 		{ "commit", SCN_COND_COMMIT, cond_number },
 		{ "last", SCN_COND_LAST, cond_number },
 		{ "lacks", SCN_COND_LACKS, cond_number },
+		{ "doubt", SCN_COND_DOUBT, cond_number },
 		{ "log", SCN_COND_LOG, cond_log },
 		{ "applied", SCN_COND_APPLIED, cond_applied },
 		{ "voters", SCN_COND_VOTERS, cond_members },
