@@ -141,7 +141,7 @@ differs() { remark "DIFFERENT: $*"; echo "DIFFERENT: $*"; differences=$((differe
 check_command() {
 	local output status=0
 	echo "${NAMES[$1]}# $2"
-	output=$(on "$1" "$2" 2>&1 <<<"$token") || status=$?
+	output=$(on "$1" "${2/AAAA.../$public_key}" 2>&1 <<<"$token") || status=$?
 	[ -z "$output" ] || { output+=$'\n'; echo -n "$output"; }
 	if [[ $2 == *'systemctl reboot' ]]; then
 		# The shutdown can interrupt systemctl.
@@ -152,7 +152,7 @@ check_command() {
 	[ $status = 0 ] || differs "exit code $status on ${NAMES[$1]}: $2"
 	[[ $# = 2 || -z $3 && $2 == @(apt|systemctl)\ * || $output =~ ^$3$ ]] || differs "the output on ${NAMES[$1]}: $2"
 	[[ ! $output =~ raft1-[[:graph:]]+ ]] || token=${BASH_REMATCH[0]}
-	[[ ! $output =~ ssh-ed25519\ ([^ ]+) ]] || public_key=${BASH_REMATCH[1]}
+	[[ ! $output =~ ssh-ed25519\ ([[:graph:]]+) ]] || public_key=${BASH_REMATCH[1]}
 }
 
 # write_file I REDIRECTION PATH TEXT
@@ -160,7 +160,7 @@ write_file() {
 	echo "${NAMES[$1]}: $2$3"
 	# Nobody types faster than the start limit of systemd, which a new package can have reached.
 	sleep 4
-	printf %s "${4/AAAA.../$public_key}" | on "$1" "cat $2$3"
+	printf %s "$4" | on "$1" "cat $2$3"
 }
 
 heading() { echo "=== $1"; }
@@ -227,6 +227,8 @@ power_cycle() {
 check_nodes() {
 	local i
 	for i in 1 2 3; do holds "node$i is healthy" on $i 'raftctl health --programs --timeout 5m'; done
+	# A run fails while monitor boots, and the next one makes up for it.
+	holds "node1 takes its backups" on 1 'systemctl start raft-backup@{demo,web,store,total}'
 	for i in 1 2 3 4; do holds "no unit of machine $i has failed" prints '' on $i 'systemctl --failed --no-legend'; done
 	holds "demo has its retention limit" prints 33554432 on 2 'raftctl show demo retain_bytes'
 	holds "app may write" on 1 "runuser -u app -- sh -c 'echo late >/dev/raft-demo/log'"
