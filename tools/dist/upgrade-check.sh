@@ -39,7 +39,7 @@ refuse_old_backups() {
 		3. Repeat this installation.
 		4. For each group with a DIRECTORY, link its folder:
 		     mkdir -p /var/backups/raft DIRECTORY/NAME
-		     ln -sT DIRECTORY/NAME /var/backups/raft/NAME
+		     ln -sfT DIRECTORY/NAME /var/backups/raft/NAME
 		5. For each group, turn the backups on again. For nightly ones, you may add --every day.
 		     raftctl backup NAME --enable --days DAYS --copy raft-backup@MACHINE:
 	END

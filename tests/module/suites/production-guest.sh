@@ -159,7 +159,7 @@ check_command() {
 write_file() {
 	echo "${NAMES[$1]}: $2$3"
 	# Nobody types faster than the start limit of systemd, which a new package can have reached.
-	sleep 4
+	sleep 6
 	printf %s "$4" | on "$1" "cat $2$3"
 }
 
