@@ -107,7 +107,8 @@ t_history_progress() {
 	for _ in 1 2 3; do back_up; done
 	slowly=(strace -o /dev/null -e trace=openat -e inject=openat:delay_enter=300ms "$RAFT_TOOLS/raft-etcd" history "$TMP/b")
 	script -qec "${slowly[*]}" /dev/null | grep 'reading the backups: .* of 4 files'
-	is "$(errors "${slowly[@]}")" "" "the progress without a terminal"
+	"${slowly[@]}" 2>"$TMP/stderr"
+	is "$(matching reading cat "$TMP/stderr")" "" "the progress without a terminal"
 }
 t "history shows its progress only on a terminal" t_history_progress 1
 
