@@ -44,7 +44,7 @@ static bool has_proposed(const struct sim_node *n)
 /* The VM of @n gets a new id, and mostly goes back to its copy, with or without its memory. */
 static void restore(struct restores *x, struct sim_node *n)
 {
-	if (!sim_slip_has_old_id(n))
+	if (!sim_has_old_vm_id(n))
 		x->went_back &= ~(1ULL << n->id);
 	sim_slip_new_vm_id(x->s, n);
 	if (!sim_slip_copy_has_id(n) || x->harmless || fuzz_percent(x->f, 20))

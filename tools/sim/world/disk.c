@@ -485,6 +485,34 @@ void sim_disk_read_done(struct sim *s, struct sim_node *n,
 	sim_msg_put(item.msg);
 }
 
+/* Deliver the report that was kept back, if any. The thread of @n has woken for another reason. */
+void sim_late_report(struct sim *s, struct sim_node *n)
+{
+	const struct sim_item item = n->late_report;
+	u64 commit = n->st.commit;
+	bool could_wait;
+
+	if (!item.seq || s->failed[0])
+		return;
+	n->late_report.seq = 0;
+	could_wait = item.seq <= raft_persisted_can_wait(n->r);
+	sim_item(s, n, &item);
+	if (could_wait && n->st.commit > commit)
+		sim_fail(s, "node %u lets a report wait that commits entry %llu", n->id,
+			 (unsigned long long)n->st.commit);
+}
+
+/* In mode "swarm", keep a report back if it can wait: the module's thread sleeps through it. */
+static bool keeps_report(struct sim *s, struct sim_node *n, const struct sim_item *item)
+{
+	sim_late_report(s, n);
+	if (!s->swarm || !sim_alive(n) || item->seq > raft_persisted_can_wait(n->r))
+		return false;
+	n->late_report = *item;
+	s->count->late_reports++;
+	return true;
+}
+
 static void report(struct sim *s, struct sim_node *n, u64 seq, u64 index,
 		   u64 term)
 {
@@ -498,7 +526,7 @@ static void report(struct sim *s, struct sim_node *n, u64 seq, u64 index,
 	sim_trace(s, "node %u: durable up to write %llu, entry %llu.%llu",
 		  n->id, (unsigned long long)seq, (unsigned long long)index,
 		  (unsigned long long)term);
-	if (!sim_late_keeps(s, n, &item))
+	if (!keeps_report(s, n, &item))
 		sim_item(s, n, &item);
 }
 
