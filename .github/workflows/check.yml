@@ -75,8 +75,7 @@ jobs:
         tests: >-
           ${{ fromJSON(github.event_name != 'schedule' && '["ci"]' || '[
           "--full --shard 1/3", "--full --shard 2/3", "--full --shard 3/3",
-          "--long --shard 1/8", "--long --shard 2/8", "--long --shard 3/8", "--long --shard 4/8",
-          "--long --shard 5/8", "--long --shard 6/8", "--long --shard 7/8", "--long --shard 8/8"]') }}
+          "--long --shard 1/4", "--long --shard 2/4", "--long --shard 3/4", "--long --shard 4/4"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     container:

@@ -14,7 +14,7 @@ with() {
 	"$tmp/tree/tests/runner/check-lists.sh" | sed '/^ok/d'
 }
 
-copy tests/{tap.sh,steps.sh,runner,runbooks,mutants/tools} tests/module/{plan.py,cases,suites,tour}
+copy tests/{tap.sh,steps.sh,runner,runbooks} tests/module/{plan.py,cases,suites,tour}
 accepts "a list at its budget" with check-ci '/^(budget|[-0-9]|  )/d; 1a budget 10\n4 deps\n6 unit'
 rejects "one second more" 'not ok - check-ci keeps its budget' with check-ci '/^(budget|[-0-9]|  )/d; 1a budget 10\n5 deps\n6 unit'
 rejects "a part without seconds" '# kunit is not measured' with check-ci 's/^[0-9]+ +kunit/- kunit/'
@@ -23,5 +23,6 @@ rejects "a file of cases that is left out" 'not listed: lead/failback' with chec
 rejects "a long case that is left out" 'not listed: t_twelve' with check-full 's/ t_twelve//'
 rejects "a long case of a suite that is left out" 'not listed: t_etcd_history' with check-full 's/ t_etcd_history//'
 rejects "a suite that only check-long runs" 'not listed: history-vms.sh' with check-full '/ history-vms$/d'
+rejects "a block of mutants that is left out" 'not listed: 2/' with check-long '\,tool-mutants:2/,d'
 rejects "a step that no list has" 'not listed: crowd' with check-full '/ crowd$/d'
 tap_done

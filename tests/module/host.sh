@@ -12,12 +12,11 @@ cd "$(dirname "$0")/../.."
 kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|stock-rt|um|um-debug|um-newest [NAME...]}
 shift
 names=$(tests/module/plan.py named vm "$@")
-: "${names:?these are long cases: name their functions, or set TEST_LONG=1}"
+: "${names:?these are long cases: name their functions}"
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 # Time limit for one boot, in seconds. It allows for the long cases, and for KASAN's slowdown.
 limit=3000
-[ -z "${TEST_LONG:-}" ] || limit=9000
 
 # boot NAMES KERNEL OPTION...: runs these cases in one boot.
 boot() {

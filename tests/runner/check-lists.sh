@@ -75,8 +75,8 @@ lists full cases-real "$(tests/module/plan.py files real)"
 lists full cases-vm "$(tests/module/plan.py files vm | folders)"
 lists full runbooks "$(grep -ohP '^t ".*" t_\K\w+' tests/runbooks/*.sh)"
 lists full tour "$(basename -s .sh tests/module/tour/programs/*.sh)"
-lists long cases-sim "$(basename -a tests/module/cases/* | grep -vx lead)"
-lists long cases-newest-vm "$(ls tests/module/cases)"
-lists long cases-vm "$(ls tests/module/cases)"
-lists long tool-mutants "$(find tests/mutants/tools -name '*.txt' -printf '%P\n' | sed 's/\.txt$//')"
+for step in tool-mutants module-mutants; do
+	blocks=$(parts_of long | grep -c " $step:")
+	lists long $step "$(seq -f "%g/$blocks" "$blocks")"
+done
 tap_done

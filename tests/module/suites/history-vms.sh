@@ -3,7 +3,6 @@
 # history-vms.sh [NODES] - checks linearizability like history.sh, but with one VM per node (default
 # 3). Machines lose power and reboot, freeze, stop or lose their network, and members are removed
 # and added. Above all, a leader whose machine was paused must not serve stale reads. TAP on stdout.
-# For check-long.
 #
 #   [HISTORY_SECONDS=300] [SEED=N] [ONLY=t_NAME] history-vms.sh [NODES]
 #

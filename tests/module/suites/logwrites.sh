@@ -4,7 +4,7 @@
 # writes under load on Debian's stock kernel. build/logwrites then simulates a power failure at each
 # flush, and in random states between flushes. TAP on stdout.
 #
-#   [RECORDINGS=1] [ROUNDS=1] [SECONDS_OF_LOAD=10] [POINTS=24] [LEAST=2000] [SEED=N] logwrites.sh
+#   [ROUNDS=1] [SECONDS_OF_LOAD=10] [POINTS=24] [LEAST=2000] [SEED=N] logwrites.sh
 #
 # The checker must reject two recordings of a deliberately broken module, and a good recording with
 # a falsified trace. POINTS is the number of prefixes, and of subsets, to try for each write. A good
@@ -13,7 +13,7 @@ set -eu
 cd "$(dirname "$0")/../../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
-RECORDINGS=${RECORDINGS:-1} POINTS=${POINTS:-24} LEAST=${LEAST:-2000}
+POINTS=${POINTS:-24} LEAST=${LEAST:-2000}
 export ROUNDS=${ROUNDS:-1} SECONDS_OF_LOAD=${SECONDS_OF_LOAD:-10} SEED=${SEED:-$((RANDOM + 1))}
 echo "# SEED=$SEED"
 make -s build/logwrites build/logwrites-load
@@ -21,9 +21,7 @@ out=build/logwrites.out
 rm -rf $out
 mkdir -p $out
 
-what=()
-for ((i = 0; i < RECORDINGS; i++)); do what+=(good); done
-what+=(nosync unordered)
+what=(good nosync unordered)
 disks=()
 for i in "${!what[@]}"; do
 	truncate -s 2M "$out/$((i + 1)).disk"
@@ -31,7 +29,7 @@ for i in "${!what[@]}"; do
 	disks+=(--disk "$out/$((i + 1)).disk" --disk "$out/$((i + 1)).log")
 done
 rc=0
-tools/lab/boot.sh -t $((600 + 180 * RECORDINGS * ROUNDS)) "${disks[@]}" -o $out \
+tools/lab/boot.sh -t $((600 + 180 * ROUNDS)) "${disks[@]}" -o $out \
 	tests/module/suites/logwrites-guest.sh "${what[@]}" >$out/guest 2>&1 || rc=$?
 if [ $rc != 0 ]; then
 	tap_fail "the recordings: exit code $rc" $out/guest

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# readme.sh [KERNEL] - runs the README's single-machine commands on Debian's kernel, with no module
+# readme.sh - runs the README's single-machine commands on Debian's kernel, with no module
 # preloaded. Each must succeed, and its output must match any "prints:" comment. TAP on stdout.
 #
 # The make line runs on the host, in a fresh copy of the sources and for the guest's kernel,
@@ -26,7 +26,7 @@ typed() {
 
 if [ -z "${LAB_GUEST:-}" ]; then
 	use_ccache
-	paths=$("$LAB/kernel.sh" "${1:-stock}")
+	paths=$("$LAB/kernel.sh" stock)
 	eval "$paths"
 	rm -rf "$tree"
 	mkdir -p "$tree"
@@ -34,7 +34,7 @@ if [ -z "${LAB_GUEST:-}" ]; then
 	KDIR=$KDIR typed "${lines[0]}"
 	tap_check "make tells whether it has built for another kernel" \
 		test "$(grep -cF "built for Linux $KVER, but" "$tree.out")" = "$(uname -r | grep -cvxF "$KVER")"
-	RAFT_TOOLS=$tree/build RAFT_KO=$tree/build/module/raft.ko tap_include '' "$LAB/boot.sh" "${1:-stock}" tests/module/suites/readme.sh
+	RAFT_TOOLS=$tree/build RAFT_KO=$tree/build/module/raft.ko tap_include '' "$LAB/boot.sh" tests/module/suites/readme.sh
 	tap_done
 fi
 

@@ -93,7 +93,7 @@ t "a long backlog leaves room for callers that must not block" t_waiters_nonbloc
 # io_uring warns if a closed ring still has a request after five minutes. Without simulated time,
 # this test really takes that long.
 t_waiters_closed_ring() {
-	grep -q time-travel /proc/cmdline || [ -n "${TEST_LONG:-}" ] || skip "needs simulated time"
+	grep -q time-travel /proc/cmdline || skip "needs simulated time"
 	RAFT_ET=10s cluster g 2 ProposeTimeout=3600s
 	pull 1
 	ns 1 "$RAFT_TOOLS/module-uring" flood 1 16
