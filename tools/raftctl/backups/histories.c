@@ -67,12 +67,13 @@ static int move_file(const struct backup_list *list, size_t i, const struct back
 	return CTL_OK;
 }
 
+/* A full backup moves after its commands, so that may_have_others() notices an interrupted move. */
 static int move_others(const struct backup_list *list, const struct backup_info *own)
 {
 	struct backup_info info;
 	int code = CTL_OK;
 
-	for (size_t i = 0; !code && i < list->n_files; i++) {
+	for (size_t i = list->n_files; !code && i--;) {
 		if (backup_list_header(list, i, &info))
 			damage_check(list, i);
 		else if (!backup_same_history(&info, own))

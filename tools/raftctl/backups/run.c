@@ -7,6 +7,7 @@
 #include "schedule.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include "backup_chain.h"
 
@@ -80,12 +81,18 @@ static void run_steps(struct run *r, unsigned int flags)
 
 	if (!step(r, "backup", folder_prepare(s) ?: folder_list(s, &r->list)))
 		return;
-	/* If the node is down, nothing expires, but the copy still catches up. */
-	if (step(r, "backup", ctl_attach(s->name, O_RDONLY | O_NONBLOCK, &job.device))) {
+	/*
+	 * If the node is down, nothing expires, but the copy still catches up.  That is a failure
+	 * only while a backup is due.
+	 */
+	if ((ctl_group_runs(s->name) || is_due(r)) &&
+	    step(r, "backup", ctl_attach(s->name, O_RDONLY | O_NONBLOCK, &job.device))) {
 		if (!step(r, "backup", histories_separate(s, &r->list, &job)))
 			return;
 		if (flags & RUN_FIRST || is_due(r))
 			step(r, "backup", back_up(r, &job));
+		/* The copy may take long, and an open device would keep the module loaded. */
+		close(job.device);
 		/* Expire after a failure too, so that fewer --days make room on a full disk. */
 		step(r, "expiry", folder_list(s, &r->list) ?:
 		     expire_days(s, &r->list, r->today, &expiry) ?: folder_list(s, &r->list));

@@ -109,6 +109,28 @@ t_schedule_options() {
 }
 t "--enable checks and keeps its options, and never shortens the retention unasked" t_schedule_options 1
 
+t_schedule_slow_copy() {
+	begin '2030-01-01 12:00'
+	on 1 backup g --enable --copy-command "touch $TMP/copying; while [ -e $TMP/copying ]; do sleep 1; done" &
+	until_true test -e "$TMP/copying"
+	on 1 down g
+	raft_unload
+	raft_load
+	rm "$TMP/copying"
+	wait $!
+}
+t "the module can be replaced during a slow copy" t_schedule_slow_copy 1
+
+t_schedule_stopped() {
+	begin '2030-01-01 12:00'
+	on 1 backup g --enable --every day
+	on 1 down g
+	on 1 backup g --saved
+	clock '2030-01-02 00:00'
+	refused 4 'no such group' on 1 backup g --saved
+}
+t "a stopped node fails a run only if a backup is due" t_schedule_stopped 1
+
 t_schedule_damage() {
 	local file
 	begin '2030-01-01 12:00'
@@ -174,7 +196,7 @@ t_schedule_histories() {
 	first=$(history_name)
 	# 0.13 has left two histories, and a day with both.
 	mkdir -p "$LOCAL"
-	for day in 1 2; do
+	for day in 1 2 2; do
 		clock "2030-01-0$day 12:00"
 		ctl 1 propose -q -g g "first $day"
 		ctl 1 backup g "$LOCAL/2030-01-0$day/"
@@ -183,14 +205,14 @@ t_schedule_histories() {
 	second=$(history_name)
 	ctl 1 propose -q -g g second
 	ctl 1 backup g "$LOCAL/2030-01-02/"
-	succeeds_saying 'also has another history.*/2030-01-02/0001_' dump --check "$LOCAL"
-	succeeds_saying 'also has another history.*/2030-01-02/0002_' dump --check "$LOCAL" --until '2030-01-02 00:00 UTC'
+	succeeds_saying 'also has another history.*/2030-01-02/0002_' dump --check "$LOCAL"
+	succeeds_saying 'also has another history.*/2030-01-02/0003_' dump --check "$LOCAL" --until '2030-01-02 00:00 UTC'
 
-	# An earlier run was killed during the move.
-	mkdir "$LOCAL/$first.part"
-	mv "$LOCAL/2030-01-01" "$LOCAL/$first.part"
+	# An earlier run has ended during the move, at its last file: the first rename saves the options.
+	refused 3 'Input/output error' on_machine 1 'strace -o /dev/null -e inject=/^rename:error=EIO:when=4 raftctl backup g --enable'
+	is "$(find "$LOCAL/$first.part" -type f | wc -l)" 2 "the files that were moved"
 	on 1 backup g --enable --every day --days 1 --copy "$TMP/share"
-	both_have "2030-01-02:2 $first:2" '2030-01-02:2'
+	both_have "2030-01-02:2 $first:3" '2030-01-02:2'
 
 	# The old group's backup of today does not count for the new one, and never expires.
 	recreate
