@@ -111,7 +111,8 @@ static void findings_reset(const struct replay *r, enum restart why)
 static void range_verify(void)
 {
 	if (undo->last > replay.revision)
-		errx(1, "the backups end at revision %jd: take a new one",
+		errx(1,
+		     "the backups end at revision %jd: wait for the next one, or take one with raftctl backup",
 		     (intmax_t)replay.revision);
 	if (found.is_discarded)
 		errx(1, "a restore has discarded some of these revisions: see raft-etcd history");

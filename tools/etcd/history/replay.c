@@ -12,6 +12,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "backup_folder.h"
 #include "history.h"
@@ -295,15 +296,39 @@ static void orphans_report(struct walk *w, size_t start)
 	w->r->has_skipped |= n > 0;
 }
 
+/*
+ * A wrong clock may have left days in the future, which never expire.  As the last ones, they would
+ * pass for a rollback, and hide all later writes.  But keep them if they have the most entries,
+ * because this machine's clock may be the wrong one.
+ */
+static void future_days_drop(struct backup_list *list)
+{
+	struct backup_info present, future;
+	char today[BACKUP_DAY_LEN];
+	time_t now = time(NULL);
+	size_t n = list->n_files;
+
+	strftime(today, sizeof(today), "%F", gmtime(&now));
+	while (n && strcmp(list->files[n - 1].day, today) > 0)
+		n--;
+	if (!n || backup_list_header(list, n - 1, &present) ||
+	    backup_list_header(list, list->n_files - 1, &future) || future.last >= present.last)
+		return;
+	replay_notice("%s/%s is in the future, so it and any later days are not read: was a clock wrong?",
+		      list->folder, list->files[n].day);
+	list->n_files = n;
+}
+
 static void folder_apply(struct walk *w)
 {
 	size_t start;
 
 	for (size_t i = 0; i < w->list.n_histories; i++)
-		replay_notice("the backups from before a restore or a new group are in %s/%s, and are not read",
+		replay_notice("the backups of another history are in %s/%s: to read those, name that subfolder",
 			      w->list.folder, w->list.histories[i]);
 	if (!w->list.n_files)
 		file_fail(w->list.folder, "no backup is there: name a group's folder, or a file");
+	future_days_drop(&w->list);
 	start = start_find(w);
 	w->n_taken = start;
 	w->is_taken = memory_need(w->list.n_files * sizeof(*w->is_taken));

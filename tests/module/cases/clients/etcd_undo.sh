@@ -124,6 +124,30 @@ t_history_clock() {
 }
 t "history follows a chain whose clock was set back" t_history_clock 1
 
+t_history_future_day() {
+	back_up_today() { sleep 1; ctl 1 backup g "$TMP/b/$(date -u +%F)/" >/dev/null; }
+	store
+	rm -r "$TMP"/b/*
+	put /1 x
+	back_up_today
+	date -s '+400 days' >/dev/null
+	back_up_today
+	date -s '-400 days' >/dev/null
+	put /2 x
+	back_up_today
+	is "$(changes)" '2 create /1 3 create /2' "the changes"
+	grep "$(date -u -d '+400 days' +%Y-).* is in the future" "$TMP/notices"
+	is "$(verdicts 3)" 'delete /2' "the undo of a later write"
+
+	# Now it is the reader whose clock is wrong.
+	put /3 x
+	date -s '+500 days' >/dev/null
+	back_up_today
+	date -s '-500 days' >/dev/null
+	is "$(verdicts 4)" 'delete /3' "the undo of a write in the newest day"
+}
+t "a day that a wrong clock has left in the future hides no later write" t_history_future_day 1
+
 t_history_rollback() {
 	store
 	put /kept x
