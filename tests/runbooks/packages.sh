@@ -53,8 +53,9 @@ t_upgrade_apt() {
 	mkdir -p "$root"/{etc/apt/{apt.conf,preferences}.d,var/{lib/dpkg,cache/apt/archives,log/apt}}
 	printf '%s\n' "Dir \"$root/\";" "Dir::State::status \"$root/var/lib/dpkg/status\";" 'APT::Get::Assume-Yes "true";' \
 		'APT::Sandbox::User "root";' 'Dpkg::Use-Pty "0";' "DPkg::Options { \"--root=$root\"; };" >"$TMP/apt.conf"
-	grep -ohP 'apt(-get)? install [^"]*--only-upgrade [^"]+' "$TOP"/{Documentation/runbooks/upgrade.rst,examples/ansible/upgrade.yml} >"$TMP/commands"
-	is "$(wc -l <"$TMP/commands")" 3 "the commands"
+	grep -ohP 'apt(-get)? install [^"]*--only-upgrade [^"]+' "$TOP"/{Documentation/{runbooks/upgrade,releases}.rst,examples/ansible/upgrade.yml} |
+		grep -v allow-downgrades >"$TMP/commands"
+	is "$(wc -l <"$TMP/commands")" 4 "the commands"
 	while read -r -u 3 command; do
 		rm -f "$TMP/deb/raft-tools_${new}_all.deb"
 		dpkg --root="$root" -i "$TMP"/deb/*.deb
@@ -64,7 +65,7 @@ t_upgrade_apt() {
 		is "$(dpkg-query --root="$root" -W -f '${Version}')" "$new" "the version after $command"
 	done 3<"$TMP/commands"
 
-	command=$(grep -oP '# \Kapt install .*' "$TOP/Documentation/releases.rst")
+	command=$(grep -oP '# \Kapt install .*--allow-downgrades .*' "$TOP/Documentation/releases.rst")
 	old=$(grep -oP '\*_\K[0-9.]+' <<<"$command")+20270101.120000.g9cf9ced9
 	package "$old" "$TMP/deb"
 	apt_upgrade
