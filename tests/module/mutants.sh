@@ -24,7 +24,8 @@ try() {
 		grep -qr "KUNIT_CASE.*$name" kmod/tests || name=''
 		tests/kunit.sh "$name"
 		;;
-	fence | no-ipv6) "tests/module/suites/$2.sh" ;;
+	fence:*) tests/module/suites/fence.sh "${2#fence:}" ;;
+	no-ipv6) tests/module/suites/no-ipv6.sh ;;
 	upgrade:*) tests/released/upgrade.sh "${2#upgrade:}" ;;
 	*) tests/module/host.sh um "${@:2}" ;;
 	esac

@@ -25,8 +25,8 @@ MISTAKE is true if this one is made.  In brackets stands what finds it:
                                   that MODE must; clients must see it by themselves, too
     sim 0                         a scenario of tests/scenarios/network
     unit TEST                     tests/unit/TEST_test.c
-    module TEST                   a test of tests/module/cases, kunit:CASE, upgrade:TEST, fence,
-                                  or no-ipv6
+    module TEST                   a test of tests/module/cases, kunit:CASE, upgrade:TEST,
+                                  fence:STORY or no-ipv6
     tools TEST                    for tools/: a test of tests/module/cases, or the command line of
                                   a test that runs on the host"""
 

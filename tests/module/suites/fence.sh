@@ -30,8 +30,6 @@ story() {
 	else
 		tap_fail "fence: $3"
 		{ echo "the machine ended with $rc"; two; tail -n 25 "$out/log"; } | sed 's/^/# /'
-		# When testing a deliberate bug (a mutant), stop at the first failure.
-		[ -z "${RAFT_MUTANT:-}" ] || tap_done
 	fi
 }
 
