@@ -294,6 +294,30 @@ t_restored_while_running() {
 }
 t "a running leader with a new id heals, and a group with new ids goes on after --lost-nothing" t_restored_while_running
 
+t_restored_clone() {
+	local term
+	new_vm_id 3
+	cluster g 3 -s 1M
+	ctl 1 transfer g 1
+	snap 3 --empty >/dev/null
+	sleep 3
+	mkdir "$RAFT_DIR/copy"
+	cp "$RAFT_DIR"/g.3.* "$RAFT_DIR/copy/"
+	sed "s|^Log = $RAFT_DIR|&/copy|; s/0\.3:/0.4:/" "$RAFT_DIR/g.conf" >"$RAFT_DIR/copy/g.conf"
+	# The hook gives the original the clone's id too, so let the original heal first.
+	new_vm_id 3
+	klog_gets 'the VM of node 3 was restored'
+	shows 3 faults none
+	term=$(raft_get g 1 term)
+	ctl 4 up "$RAFT_DIR/copy/g.conf" --node 3
+	status_says 4 'RESTORED +node 3'
+	klog_gets 'g: ALARM: a copy of node 3 runs at 10.77.0.4'
+	raft_down g 2
+	ctl 1 propose new
+	shows_now 1 term "$term"
+}
+t "a cloned VM at another address is ignored, and reported" t_restored_clone 4
+
 t_restored_no_doubt() {
 	local id
 	deployed
