@@ -6,6 +6,8 @@
 
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
+# shellcheck source=tests/module/vm_ids.sh
+. "$TOP/tests/module/vm_ids.sh"
 
 # This program takes a moment to stop, and then creates the file "clean".
 ORDERLY=(sh -c "trap 'sleep 0.2; touch $TMP/clean; exit' TERM; sleep 7d & wait")
@@ -74,6 +76,21 @@ t_down_resize_refused() { restart_refused resize_1; }
 t "resize refuses beside such a program, and works once that has ended" t_down_resize_refused 4
 t_down_renumber_refused() { restart_refused renumber_1; }
 t "so does renumber with a new port" t_down_renumber_refused 4
+
+vouch_1() { ctl 1 up "$RAFT_DIR/g.conf" --node 1 --lost-nothing; }
+
+t_down_vouch_refused() {
+	new_vm_id 1 2 3
+	hanging_write
+	new_vm_id 1 2 3
+	shows 1 faults vm_restored
+	refused 1 'have not ended.*keeps running.*raftctl down --force' vouch_1
+	shows_now 1 faults vm_restored
+	dmsetup resume db
+	vouch_1
+	isnt "$(raft_get g 1 faults)" vm_restored "the faults"
+}
+t "so does up --lost-nothing on a restored node" t_down_vouch_refused 4
 
 t_down_resize_holder() {
 	program_on_1 "${ORDERLY[@]}"

@@ -2,7 +2,7 @@
 /*
  * down.c - raftctl down and stop: end the service's program on this node, and then stop the node.
  */
-#include "setup.h"
+#include "group.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,16 +15,49 @@ struct down_options {
 	bool force;
 };
 
+static bool is_fenced(const char *group)
+{
+	int fd = raft_ioc_open(O_RDONLY);
+	bool armed;
+
+	if (fd < 0)
+		return false;
+	armed = !raft_ioc_attach(fd, group) && raft_ioc_fence_token(fd);
+	close(fd);
+	return armed;
+}
+
+/* Stop this node of @group (NULL: the only group), even beside a service.  Returns an exit code. */
+static int node_stop(const char *group, bool transfer)
+{
+	int fd, ret;
+
+	fd = raft_ioc_open(O_RDWR);
+	if (fd < 0)
+		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
+	/*
+	 * The kernel refuses to stop a node whose fence (the reboot timer of raftctl lead) is
+	 * armed. Skip the transfer then, because it would cause a needless failover of the service.
+	 */
+	if (transfer && !is_fenced(group))
+		ctl_hand_over(group);
+	ret = ctl_place_stop(fd, group);
+	close(fd);
+	if (!ret)
+		return CTL_OK;
+	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
+}
+
 /*
  * Hand over first, because --pre-down runs only while the keeper still uses its lease.  A preferred
- * node may lead again by the time that its program has ended, so ctl_down() hands over once more.
+ * node may lead again by the time that its program has ended, so node_stop() hands over once more.
  */
 static int orderly_down(int fd, const char *group, bool transfer)
 {
 	int code, request;
 
 	transfer = transfer && ctl_hand_over(group);
-	code = ctl_service_end(fd, &request) ?: ctl_down(group, transfer && request >= 0);
+	code = ctl_service_end(fd, &request) ?: node_stop(group, transfer && request >= 0);
 	if (request >= 0)
 		close(request);
 	return code;
@@ -44,19 +77,19 @@ static int group_down(const char *group, void *arg)
 
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
-	/* If the kernel will refuse the stop, ctl_down() says why, and the program is not ended. */
+	/* If the kernel will refuse the stop, node_stop() says why, and the program goes on. */
 	if (opt->force || !may_stop(fd) || raft_ioc_attach(fd, group) || raft_ioc_fence_token(fd))
-		code = ctl_down(group, opt->transfer);
+		code = node_stop(group, opt->transfer);
 	else
 		code = orderly_down(fd, group, opt->transfer);
 	close(fd);
 	return code;
 }
 
-/* Stop @group as raftctl down does, for a command that restarts the node.  Returns an exit code. */
-int setup_down(const char *group)
+/* Stop @group as raftctl down does, for any other command.  Returns an exit code. */
+int ctl_down(const char *group, bool transfer)
 {
-	return group_down(group, &(struct down_options) { .transfer = true });
+	return group_down(group, &(struct down_options) { .transfer = transfer });
 }
 
 enum { OPT_NO_TRANSFER = 256 };
