@@ -80,6 +80,18 @@ class Requests(random.Random):
                 **{branch: [self.op(depth) for _ in range(self.randint(0, 3))]
                    for branch in ("success", "failure")}}
 
+    def writes(self, depth):
+        """A transaction of nested writes, of which some overlap."""
+        def op():
+            if depth and self.random() < 0.6:
+                return {"request_txn": self.writes(depth - 1)}
+            if self.random() < 0.3:
+                return {"request_delete_range": self.keys()}
+            return {"request_put": {"key": self.key()}}
+
+        return {branch: [op() for _ in range(self.randint(0, 2))]
+                for branch in ("success", "failure")}
+
     def watch(self):
         return {**self.keys(), **self.some(0.4, prev_kv=True, filters=[self.randint(0, 1)])}
 
@@ -166,6 +178,10 @@ class Pair:
     def requests(self):
         assert {200, 400} <= self.run(300)
 
+    def duplicate_keys(self):
+        statuses = {self.send("kv/txn", self.random.writes(1 + n % 4)) for n in range(300)}
+        assert statuses == {200, 400}
+
     def alarm(self):
         self.random.nested_puts = False
         self.send("maintenance/alarm", {"action": "ACTIVATE", "memberID": 7, "alarm": "NOSPACE"})
@@ -190,13 +206,14 @@ def with_quota(*args):
 
 def main(solo, etcd, seeds=1, first=1):
     failed = False
-    print(f"1..{4 * int(seeds)}")
+    print(f"1..{5 * int(seeds)}")
     for seed in range(int(first), int(first) + int(seeds)):
         with (running(solo + " --memory 1M", ours) as our_port,
               running(etcd, with_quota) as their_port):
             pair = Pair(seed, [our_port, their_port])
             try:
-                for phase in (pair.watches, pair.requests, pair.alarm, pair.full_store):
+                for phase in (pair.watches, pair.requests, pair.duplicate_keys, pair.alarm,
+                              pair.full_store):
                     phase()
                     print(f"ok - seed {seed}: {phase.__name__} as in etcd", flush=True)
             except AssertionError as difference:

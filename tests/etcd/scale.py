@@ -212,6 +212,22 @@ def paging():
            f"paging {name} keys: {few} instructions a key for 2,000, {many} for 20,000")
 
 
+def transactions():
+    def cost(count):
+        def ops(key):
+            return [{"request_delete_range": {"key": key + b"a", "range_end": key + b"b"}},
+                    {"request_put": {"key": key}}]
+
+        keys = names(0, count // 2)
+        nested = [{"request_txn": {"success": sum(map(ops, keys[i::16]), [])}} for i in range(16)]
+        return d.instructions(lambda: d.send("KV/Txn", success=nested).result()) // count
+
+    with daemon(counted=True) as d:
+        few, many = cost(128), cost(2048)
+    ok(many < 1.5 * few,
+       f"nested puts and deletes: {few} instructions each for 128, {many} for 2,048")
+
+
 def leases():
     def all_expired():
         counts.add(len(d.send("Lease/LeaseLeases").result().leases))
@@ -375,7 +391,7 @@ if "beside_etcd" in sys.argv[2:]:
     beside_etcd()
 if "many_watches" in sys.argv[2:]:
     many_watches()
-for case in (idle_clients, paging, leases, million_keys, lists):
+for case in (idle_clients, paging, transactions, leases, million_keys, lists):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()
 finish()

@@ -41,7 +41,7 @@ static void request(struct bytes text)
 	struct command c = { .term = 1, .op = &op };
 	struct buffer b = {};
 
-	if (json_read(&a, &txn_message, text, (void **)&op.txn) || op_check(&op, FORMAT_MAX, &a))
+	if (json_read(&a, &txn_message, text, (void **)&op.txn) || op_check(&op, FORMAT_MAX))
 		return;
 	proto_write(&b, &command_message, &c);
 	apply((struct bytes){ b.data, b.end });

@@ -100,11 +100,11 @@ static void op_written(struct call *c, const struct outcome *o)
 void api_write(struct call *c)
 {
 	const struct op *op = c->command.op;
-	const struct failure *f = op ? op_check(op, FORMAT_FIRST, &c->memory) : NULL;
+	const struct failure *f = op ? op_check(op, FORMAT_FIRST) : NULL;
 
 	if (f == &duplicate_key) {
 		c->unsupported = f;
-		f = op_check(op, FORMAT_LIBRARY, &c->memory);
+		f = op_check(op, FORMAT_LIBRARY);
 	}
 	if (!f && store_is_full() && command_needs_space(&c->command))
 		f = &no_space;
@@ -152,7 +152,7 @@ static void serve_op(struct call *c, struct op op)
 		api_write(c);
 		return;
 	}
-	f = op_check(&op, FORMAT_MAX, &c->memory);
+	f = op_check(&op, FORMAT_MAX);
 	if (!f && op.txn && read_cost(c) > READ_COST_MAX)
 		f = &read_too_costly;
 	if (f)
