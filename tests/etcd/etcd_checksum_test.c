@@ -193,6 +193,8 @@ static void values(void)
 	FINDS("a value", flip(m->value), watch("m", m->kv.mod_revision));
 	FINDS("a value", flip(m->older->value), watch("m", m->kv.mod_revision));
 	FINDS("a value", flip(m->value), store_hash(&s, INT64_MAX, true));
+	FINDS("a value", flip(m->older->value), store_hash(&s, INT64_MAX, false));
+	FINDS("a value", flip(m->value), import_hash(&s));
 	FINDS("a value", flip(m->older->value), save());
 	FINDS(NULL, flip(m->value), list((struct range){ .keys_only = true }));
 }

@@ -99,7 +99,7 @@ static void page_measure(const struct list *kvs)
 {
 	for (size_t i = 0; i < kvs->n; i++) {
 		attempt.bytes += key_quota_bytes(kvs->at[i]);
-		attempt.hash = hash_add(attempt.hash, &key_value_message, kvs->at[i]);
+		attempt.hash = import_hash_add(attempt.hash, &key_value_message, kvs->at[i]);
 	}
 	attempt.measured += kvs->n;
 	progress("Measured", attempt.measured);
@@ -111,8 +111,8 @@ static void leases_measure(void)
 		if (!l->ttl)
 			continue;
 		attempt.bytes += LEASE_BYTES;
-		attempt.hash = hash_add(attempt.hash, &lease_message,
-					&(struct lease_request){ l->id, l->ttl });
+		attempt.hash = import_hash_add(attempt.hash, &lease_message,
+					       &(struct lease_request){ l->id, l->ttl });
 	}
 }
 
@@ -198,7 +198,7 @@ static _Noreturn void refuse(bool was_importing)
 /* Runs one attempt. Returns false if a compaction of the source interrupted it. */
 static bool copy(bool was_importing)
 {
-	attempt = (struct attempt){ .hash = HASH_EMPTY };
+	attempt = (struct attempt){ .hash = IMPORT_HASH_EMPTY };
 	/*
 	 * Make the destination refuse clients before the source is scanned. If the scan is
 	 * interrupted, clients then cannot mistake the empty store for the copy.

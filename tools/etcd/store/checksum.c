@@ -5,7 +5,7 @@
  * A version or a lease gets its checksum when a command writes it, and is verified before anything
  * depends on it.  No checksum is stored, but the sum of the checksums is the digest that the
  * replicas compare.  So raise STORE_DIGEST_VERSION with any change of version_share() or
- * lease_share().
+ * lease_share(). Such a change also alters the answers of Hash and HashKV.
  *
  * A check must never fail on a sound store: it would end all daemons, and again at each replay.
  */
@@ -225,4 +225,27 @@ uint64_t store_digest(const struct store *s)
 {
 	store_verify(s);
 	return mix(mix(mix(1, s->revision), s->compacted), s->sum);
+}
+
+/*
+ * Hashes all key versions up to @revision. Members get the same hash if they were last compacted at
+ * the same revision. A verified checksum stands for its version, so each byte is read only once.
+ */
+uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
+{
+	const struct lease *l = NULL;
+	uint64_t hash = 1;
+
+	store_sweep(s, SIZE_MAX);
+	for (const struct key *k = tree_first(&s->keys); k; k = tree_next(k)) {
+		for (struct version *v = key_newest(k); v; v = version_verify(version_older(v))) {
+			if (v->kv.mod_revision > revision)
+				continue;
+			version_kv(v);
+			hash = mix(hash, version_share(v));
+		}
+	}
+	while (with_leases && (l = lease_next_granted(s, l)))
+		hash = mix(hash, lease_share(l));
+	return hash >> 32;
 }
