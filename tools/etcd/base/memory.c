@@ -101,11 +101,9 @@ void arena_free(struct arena *a)
 	}
 }
 
-/* Room for @len bytes at the end; the caller advances @b->end. */
-char *buffer_room(struct buffer *b, size_t len)
+/* The slow path of buffer_room(). */
+void buffer_grow(struct buffer *b, size_t len)
 {
-	if (b->room - b->end >= len)
-		return b->data + b->end;
 	if (b->start) {
 		memmove(b->data, b->data + b->start, b->end - b->start);
 		b->end -= b->start;
@@ -117,7 +115,6 @@ char *buffer_room(struct buffer *b, size_t len)
 		if (!b->data)
 			err(1, "%zu bytes for a buffer", b->room);
 	}
-	return b->data + b->end;
 }
 
 void buffer_add(struct buffer *b, const void *data, size_t len)
