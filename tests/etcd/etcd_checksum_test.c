@@ -236,6 +236,7 @@ static void index_of_keys(void)
 	FINDS("a link to a parent", child->parent = NULL, tree_invalidate(child));
 	FINDS("a link to a parent", child->parent = child, tree_invalidate(child));
 	FINDS("a summary", flip(&key("m")->live), list((struct range){}));
+	FINDS("a summary", flip(&key("m")->created), list((struct range){}));
 	FINDS("a summary", key("m")->node.is_stale = true, put("m", 0));
 	FINDS("a count of keys", flip(&s.page_counts[0].count), read_page());
 }

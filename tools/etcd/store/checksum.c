@@ -148,7 +148,7 @@ struct version *key_newest(const struct key *k)
 /* Is never 0, and changes with any single bit. */
 uint16_t summary_checksum(const struct key *k)
 {
-	return (k->live ^ k->changed ^ k->written ^ (uintptr_t)k->oldest) % SUMMARY_PRIME + 1;
+	return (uint64_t)(k->live ^ k->changed ^ k->written ^ k->created) % SUMMARY_PRIME + 1;
 }
 
 void summary_verify(const struct key *k)
