@@ -14,6 +14,7 @@
 #   libraft   libraft with and without WireGuard, and raft.ko on disks, read on every node
 #   eight     eight blocking writers: in memory, and on disks beside libraft
 #   etcd      raft-etcd and etcd, with and without encryption between the members
+#   bulk      raft-etcd and etcd on one node: large transactions, and calls that visit all keys
 #
 # The default is all but the guard, and takes about eight minutes. KO=FILE counts another module.
 set -eu -o pipefail
@@ -31,7 +32,7 @@ case ${1:-} in
 --tap) mode=$1; set -- guard ;;
 --record | --profile) mode=$1; shift ;;
 esac
-[ $# != 0 ] || set -- module python libraft eight etcd
+[ $# != 0 ] || set -- module python libraft eight etcd bulk
 for part; do
 	case $part in
 	guard) ;;
@@ -41,8 +42,8 @@ for part; do
 		[[ ${programs[*]} == *libraft* ]] || programs+=(build/{bench-libraft,bench-realtime.so})
 		packages+=(bench) vm=(-m 1536)
 		;;
-	etcd) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
-	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|python|libraft|eight|etcd]..." ;;
+	etcd | bulk) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
+	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|python|libraft|eight|etcd|bulk]..." ;;
 	esac
 done
 if [ "$mode" = --profile ]; then

@@ -218,6 +218,23 @@ etcd_loads() {
 	stop "$1"
 }
 
+# bulk_loads SYSTEM SUFFIX: the pause lets the server finish what the puts have left to do.
+bulk_loads() {
+	local NODES=(1)
+	KO_LOG=128M "$1_up" /run/memory 100 1000
+	measure "fill$2" etcd_load fill -t 12 -n 12
+	sleep 5
+	measure "first count$2" etcd_load count -n 1
+	measure "hash$2" etcd_load hash -n 4
+	measure "lease keys$2" etcd_load lease-keys -n 4
+	stop "$1"
+}
+
+part_bulk() {
+	bulk_loads api ''
+	bulk_loads etcd ', peer'
+}
+
 part_etcd() {
 	disks_up
 	etcd_loads api ''

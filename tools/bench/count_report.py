@@ -25,6 +25,12 @@ RAFT_ETCD = {
     "list": "range of 500 keys",
     "watchers": "put for 1,000 watchers",
 }
+BULK = {
+    "fill": "transaction of 2,048 nested puts",
+    "first count": "first count after those puts",
+    "hash": "HashKV",
+    "lease keys": "TimeToLive with all keys",
+}
 COMPARED = {
     "batch, disk": "batch of 64",
     "single, disk": "one client",
@@ -68,6 +74,7 @@ PEER = {"peer": ", peer, key", "peer, unencrypted": ", peer"}
 BOUNDS = {
     **{load + own: (load + peer, 0.5) for load in (*RAFT_ETCD, "idle daemons")
        for own, peer in zip(OWN.values(), PEER.values())},
+    **{load: (f"{load}, peer", 1) for load in BULK},
     "python": ("library", 7.2),
 }
 
@@ -157,6 +164,8 @@ def counts_tables(run: Run) -> str:
     return (counts_table(run.today, "On disks, read on every node", COMPARED, OWN | PEER)
             + counts_table(run.today, "In memory, without readers", IN_MEMORY, OWN)
             + ceiling_table(run.today)
+            + counts_table(run.today, "One node with 24,576 keys", BULK,
+                           {"raft-etcd": "", "etcd": ", peer"})
             + counts_table(run.today, "Without commands", WITHOUT_COMMANDS, OWN | PEER)
             + f"Counted with {run.toolchain}.\n")
 
