@@ -227,25 +227,8 @@ uint64_t store_digest(const struct store *s)
 	return mix(mix(mix(1, s->revision), s->compacted), s->sum);
 }
 
-/*
- * Hashes all key versions up to @revision. Members get the same hash if they were last compacted at
- * the same revision. A verified checksum stands for its version, so each byte is read only once.
- */
-uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
+/* Adds the share of a version or a lease to a hash that, unlike the sum, depends on their order. */
+uint64_t share_mix(uint64_t hash, uint64_t share)
 {
-	const struct lease *l = NULL;
-	uint64_t hash = 1;
-
-	store_sweep(s, SIZE_MAX);
-	for (const struct key *k = tree_first(&s->keys); k; k = tree_next(k)) {
-		for (struct version *v = key_newest(k); v; v = version_verify(version_older(v))) {
-			if (v->kv.mod_revision > revision)
-				continue;
-			version_kv(v);
-			hash = mix(hash, version_share(v));
-		}
-	}
-	while (with_leases && (l = lease_next_granted(s, l)))
-		hash = mix(hash, lease_share(l));
-	return hash >> 32;
+	return mix(hash, share);
 }
