@@ -146,6 +146,55 @@ static void text_test(void)
 	   !raft_utf8_valid("\xf4\x90\x80\x80", 4) &&
 	   !raft_utf8_valid("\xe2\x82", 2) && raft_utf8_valid("", 0),
 	   "UTF-8: overlong, surrogate, too large, cut");
+	ok(!raft_utf8_valid("\xe0\x9f\xbf", 3) && !raft_utf8_valid("\xf0\x8f\xbf\xbf", 4) &&
+	   !raft_utf8_valid("\xf5\x80\x80\x80", 4) && !raft_utf8_valid("\xf1\x80\x80x", 4) &&
+	   raft_utf8_valid("\xe0\xa0\x80\xed\x9f\xbf\xf0\x90\x80\x80\xf4\x8f\xbf\xbf", 14),
+	   "UTF-8: both sides of each limit");
+}
+
+/* Each byte at each place of a word, and of the bytes after it. */
+static void text_bytes_test(void)
+{
+	int wrong = 0;
+
+	for (int at = 0; at < 10; at++) {
+		for (int c = 0; c < 256; c++) {
+			bool is_plain = (c >= ' ' && c <= '~') || c == '\t';
+			char in[] = "~ ~ ~ ~ ~ ", out[20];
+
+			snprintf(out, sizeof(out), is_plain ? "%.*s%c%s" : "%.*s\\x%02x%s", at, in,
+				 c, in + at + 1);
+			in[at] = c;
+			wrong += !text_is(in, sizeof(in) - 1, out);
+		}
+	}
+	ok(!wrong, "text: no byte passes unescaped among printable ones");
+}
+
+/* The writers collect their output in buffers, which these zeros fill several times. */
+static void long_test(void)
+{
+	static const char zeros[BUFSIZ + 1];
+	char *text, *expected;
+	size_t size, expected_size;
+	FILE *out = open_memstream(&text, &size);
+	FILE *model = open_memstream(&expected, &expected_size);
+	struct raft_json j;
+
+	raft_text_write(out, zeros, sizeof(zeros));
+	raft_json_init(&j, out);
+	raft_json_data(&j, zeros, sizeof(zeros));
+	fclose(out);
+	for (size_t i = 0; i < sizeof(zeros); i++)
+		fputs("\\x00", model);
+	fputs("\"text\":\"", model);
+	for (size_t i = 0; i < sizeof(zeros); i++)
+		fputs("\\u0000", model);
+	fputs("\"", model);
+	fclose(model);
+	ok(!strcmp(text, expected), "text and JSON: a long command");
+	free(text);
+	free(expected);
 }
 
 #define LIST	"\"list\":[{\"b\":true},1]"
@@ -212,6 +261,8 @@ int main(void)
 	ppm_test();
 	pack_test();
 	text_test();
+	text_bytes_test();
+	long_test();
 	json_test();
 	names_test();
 	return tap_done();

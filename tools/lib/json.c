@@ -8,6 +8,9 @@
 #include "text.h"
 
 #include <string.h>
+#include <sys/param.h>
+
+#define ESCAPE_MAX	6	/* the length of \u00NN */
 
 /**
  * raft_json_init() - start a JSON text
@@ -20,22 +23,40 @@ void raft_json_init(struct raft_json *j, FILE *out)
 	j->out = out;
 }
 
+/* Returns the end of the output. */
+static char *char_escape(char *to, unsigned char c)
+{
+	static const char hex[] = "0123456789abcdef";
+
+	if (c >= ' ' && c != '"' && c != '\\' && c != 0x7f) {
+		*to++ = c;
+		return to;
+	}
+	*to++ = '\\';
+	if (c == '"' || c == '\\') {
+		*to++ = c;
+	} else if (c == '\n' || c == '\t') {
+		*to++ = c == '\n' ? 'n' : 't';
+	} else {
+		to = mempcpy(to, "u00", 3);
+		*to++ = hex[c >> 4];
+		*to++ = hex[c & 15];
+	}
+	return to;
+}
+
 static void string_write(FILE *out, const char *text, size_t len)
 {
-	const unsigned char *s = (const unsigned char *)text;
+	char buf[BUFSIZ];
 
 	putc('"', out);
-	for (; len; s++, len--) {
-		if (*s == '"' || *s == '\\')
-			fprintf(out, "\\%c", *s);
-		else if (*s == '\n')
-			fputs("\\n", out);
-		else if (*s == '\t')
-			fputs("\\t", out);
-		else if (*s < ' ' || *s == 0x7f)
-			fprintf(out, "\\u%04x", *s);
-		else
-			putc(*s, out);
+	for (size_t n; len; text += n, len -= n) {
+		char *to = buf;
+
+		n = MIN(len, sizeof(buf) / ESCAPE_MAX);
+		for (size_t i = 0; i < n; i++)
+			to = char_escape(to, text[i]);
+		fwrite(buf, 1, to - buf, out);
 	}
 	putc('"', out);
 }
@@ -134,16 +155,18 @@ void raft_json_data(struct raft_json *j, const void *data, size_t len)
 		return;
 	}
 	key_write(j, "base64");
+	flockfile(j->out);
 	putc('"', j->out);
 	for (i = 0; i < len; i += 3) {
 		v = s[i] << 16 | (i + 1 < len ? s[i + 1] << 8 : 0) |
 		    (i + 2 < len ? s[i + 2] : 0);
-		putc(digits[v >> 18], j->out);
-		putc(digits[v >> 12 & 63], j->out);
-		putc(i + 1 < len ? digits[v >> 6 & 63] : '=', j->out);
-		putc(i + 2 < len ? digits[v & 63] : '=', j->out);
+		putc_unlocked(digits[v >> 18], j->out);
+		putc_unlocked(digits[v >> 12 & 63], j->out);
+		putc_unlocked(i + 1 < len ? digits[v >> 6 & 63] : '=', j->out);
+		putc_unlocked(i + 2 < len ? digits[v & 63] : '=', j->out);
 	}
 	putc('"', j->out);
+	funlockfile(j->out);
 }
 
 /**

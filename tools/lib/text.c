@@ -14,10 +14,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
 #define ARRAY_LEN(a)	(sizeof(a) / sizeof((a)[0]))
+#define ESCAPE_LEN	4	/* of \xNN, and of the longest UTF-8 character */
 
 struct unit {
 	const char *name;
@@ -653,27 +655,30 @@ void raft_duration_format(uint64_t ns, char *buf, size_t size)
 		 units[i]);
 }
 
-/* Return the length of the UTF-8 character at @s, or 0 if it is malformed. */
-static size_t utf8_char(const unsigned char *s, size_t len)
+static bool is_continuation(const unsigned char *s, size_t len, size_t i)
 {
-	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
-	uint32_t c = *s;
-	size_t n, i;
+	return i < len && (s[i] & 0xc0) == 0x80;
+}
 
-	if (c < 0x80)
-		return 1;
-	n = c >> 5 == 6 ? 2 : c >> 4 == 14 ? 3 : c >> 3 == 30 ? 4 : 0;
-	if (!n || n > len)
+/*
+ * Return the length of the UTF-8 character at @s, or 0 if it is malformed.  The limits on the
+ * second byte exclude overlong forms, surrogates, and code points above U+10FFFF (RFC 3629).
+ */
+static inline size_t utf8_char(const unsigned char *s, size_t len)
+{
+	if (*s < 0xc2)
+		return *s < 0x80;
+	if (!is_continuation(s, len, 1))
 		return 0;
-	c &= 0x7f >> n;
-	for (i = 1; i < n; i++) {
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-		c = c << 6 | (s[i] & 0x3f);
-	}
-	if (c < least[n] || c > 0x10ffff || (c >= 0xd800 && c < 0xe000))
+	if (*s < 0xe0)
+		return 2;
+	if (!is_continuation(s, len, 2) || *s == (s[1] < 0xa0 ? 0xe0 : 0xed))
 		return 0;
-	return n;
+	if (*s < 0xf0)
+		return 3;
+	if (!is_continuation(s, len, 3) || *s == (s[1] < 0x90 ? 0xf0 : 0xf4) || *s > 0xf4)
+		return 0;
+	return 4;
 }
 
 /**
@@ -696,15 +701,40 @@ bool raft_utf8_valid(const void *data, size_t len)
 	return true;
 }
 
+/* Are the eight bytes at @s all from 0x20 to 0x7e?  Any other byte sets a top bit below. */
+static bool is_printable_word(const unsigned char *s)
+{
+	const uint64_t each = UINT64_MAX / 0xff;
+	uint64_t word;
+
+	memcpy(&word, s, sizeof(word));
+	return !(((word - 0x20 * each) | (word + each)) & 0x80 * each);
+}
+
 /* The length of the character at @s, or 0 if it is invalid or a control character. */
 static size_t printable_char(const unsigned char *s, size_t len)
 {
-	size_t n;
+	if (*s < 0xc2)
+		return (*s >= ' ' && *s < 0x7f) || *s == '\t';
+	return *s == 0xc2 && len > 1 && s[1] < 0xa0 ? 0 : utf8_char(s, len);
+}
 
-	if (*s < 0x80)
-		return (*s >= ' ' && *s != 0x7f) || *s == '\t';
-	n = utf8_char(s, len);
-	return n == 2 && s[0] == 0xc2 && s[1] < 0xa0 ? 0 : n;
+/* Copy the character at *@from to @to, or escape its first byte.  Returns the end of the output. */
+static char *char_escape(char *to, const unsigned char **from, const unsigned char *end)
+{
+	static const char hex[] = "0123456789abcdef";
+	size_t n = printable_char(*from, end - *from);
+	unsigned char c = *(*from)++;
+
+	if (!n) {
+		to = mempcpy(to, "\\x", 2);
+		*to++ = hex[c >> 4];
+		*to++ = hex[c & 15];
+		return to;
+	}
+	for (*to++ = c; --n;)
+		*to++ = *(*from)++;
+	return to;
 }
 
 /**
@@ -718,18 +748,25 @@ static size_t printable_char(const unsigned char *s, size_t len)
  */
 void raft_text_write(FILE *out, const void *data, size_t len)
 {
-	const unsigned char *s = data, *end = s + len, *plain = s;
+	const unsigned char *s = data, *end = s + len;
+	const size_t word = sizeof(uint64_t);
+	char buf[BUFSIZ], *to = buf;
 
+	/* A call of stdio costs as much as escaping ten bytes, so collect the output. */
 	while (s < end) {
-		size_t n = printable_char(s, end - s);
+		size_t left = end - s;
 
-		s += n;
-		if (n)
+		if (to > buf + sizeof(buf) - word * ESCAPE_LEN) {
+			fwrite(buf, 1, to - buf, out);
+			to = buf;
+		}
+		if (left >= word && is_printable_word(s)) {
+			to = mempcpy(to, s, word);
+			s += word;
 			continue;
-		fwrite(plain, 1, s - plain, out);
-		fprintf(out, "\\x%02x", *s);
-		plain = ++s;
+		}
+		for (const unsigned char *stop = s + MIN(left, word); s < stop;)
+			to = char_escape(to, &s, end);
 	}
-	if (len)
-		fwrite(plain, 1, end - plain, out);
+	fwrite(buf, 1, to - buf, out);
 }
