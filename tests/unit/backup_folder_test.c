@@ -28,6 +28,10 @@ static void test_names(void)
 		"0000_2027-01-08_14-01-00Z.commands", "+842_2027-01-08_14-01-00Z.commands",
 		"4294968138_2027-01-08_14-01-00Z.commands", "0842_2027-02-30_14-01-00Z.commands",
 		"0842_2027-01-08_14-01-00Z.backup.kept-1", "0842_2027-01-08_14-01-00Z",
+		"00842_2027-01-08_14-01-00Z.backup", "0842-2027-01-08_14-01-00Z.backup",
+		"0842_2027-13-08_14-01-00Z.backup", "0842_2027-01-08_24-01-00Z.backup",
+		"0842_2027-01-08_14-60-00Z.backup", "0842_2027-01-08_14-01-60Z.backup",
+		"0842_2027-01- 8_14-01-00Z.backup", "0842_1969-12-31_23-59-59Z.backup", "0842_2027",
 	};
 	struct backup_name name;
 	int accepted = 0;
@@ -177,6 +181,11 @@ static void test_listing(void)
 	   "a group's folder lists its days' backups by date, and then by number");
 	ok(list.n_histories == 1 && !strcmp(*list.histories, backup_history_format(&old, history)),
 	   "and names the subfolder of another history");
+	remove(backup_list_path(&list, 0, path));
+	remove(backup_list_path(&list, 3, path));
+	ok(!backup_list_reread(&list, "2027-01-07") && list.n_files == 3 &&
+	   is_listed(&list, 0, "/2027-01-07/0001_2027-01-07_10-00-00Z.backup") &&
+	   !mknod(path, 0600, 0), "one day is read again, and keeps its place");
 	backup_list_free(&list);
 	snprintf(path, sizeof(path), "%s/2027-01-08/", folder);
 	ok(!backup_list_read(&list, path) && list.n_files == 2 &&

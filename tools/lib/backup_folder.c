@@ -4,6 +4,7 @@
  */
 #include "backup_folder.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
@@ -12,6 +13,8 @@
 #include <time.h>
 
 #define DATE_FORMAT	"%Y-%m-%d_%H-%M-%SZ"
+#define DATE_SHAPE	"0000-00-00_00-00-00Z"
+#define NUMBER_DIGITS	4	/* at least */
 
 const char *backup_name_format(const struct backup_name *name, char text[BACKUP_NAME_LEN])
 {
@@ -21,22 +24,51 @@ const char *backup_name_format(const struct backup_name *name, char text[BACKUP_
 
 	if (gmtime_r(&seconds, &tm))
 		strftime(date, sizeof(date), DATE_FORMAT, &tm);
-	snprintf(text, BACKUP_NAME_LEN, "%04u_%s.%s", name->number, date,
+	snprintf(text, BACKUP_NAME_LEN, "%0*u_%s.%s", NUMBER_DIGITS, name->number, date,
 		 name->is_full ? "backup" : "commands");
 	return text;
 }
 
+/* Parse the date at @text.  A week has 11,000 names, for which strptime() is too slow and lax. */
+static bool date_parse(const char *text, uint64_t *date_ms)
+{
+	int numbers[6] = { }, *n = numbers;
+	struct tm given, tm;
+	time_t seconds;
+
+	for (const char *shape = DATE_SHAPE; *shape; shape++, text++) {
+		if (*shape == '0' && isdigit((unsigned char)*text))
+			*n = *n * 10 + *text - '0';
+		else if (*shape == *text)
+			n++;
+		else
+			return false;
+	}
+	given = (struct tm){ .tm_year = numbers[0] - 1900, .tm_mon = numbers[1] - 1,
+			     .tm_mday = numbers[2], .tm_hour = numbers[3], .tm_min = numbers[4],
+			     .tm_sec = numbers[5] };
+	tm = given;
+	seconds = timegm(&tm);
+	*date_ms = seconds * 1000ULL;
+	/* timegm() carries the excess of a field, such as 30 February, into the next one. */
+	return seconds >= 0 && tm.tm_mon == given.tm_mon && tm.tm_mday == given.tm_mday &&
+	       tm.tm_min == given.tm_min && tm.tm_sec == given.tm_sec;
+}
+
 bool backup_name_parse(const char *text, struct backup_name *name)
 {
-	char *rest, again[BACKUP_NAME_LEN];
-	unsigned long number = strtoul(text, &rest, 10);
-	struct tm tm = { };
+	size_t digits = strspn(text, "0123456789");
+	unsigned long number = strtoul(text, NULL, 10);
+	const char *suffix;
 
-	rest = strptime(rest, "_" DATE_FORMAT, &tm);
-	if (!rest || !number || number > BACKUP_FILES_MAX)
+	if (!number || number > BACKUP_FILES_MAX || digits < NUMBER_DIGITS ||
+	    (digits > NUMBER_DIGITS && *text == '0') || text[digits] != '_' ||
+	    !date_parse(text + digits + 1, &name->date_ms))
 		return false;
-	*name = (struct backup_name){ number, timegm(&tm) * 1000ULL, !strcmp(rest, ".backup") };
-	return !strcmp(backup_name_format(name, again), text);
+	suffix = text + digits + 1 + strlen(DATE_SHAPE);
+	name->number = number;
+	name->is_full = !strcmp(suffix, ".backup");
+	return name->is_full || !strcmp(suffix, ".commands");
 }
 
 bool backup_name_fits(const struct backup_name *name, const struct backup_info *info)
@@ -82,7 +114,7 @@ static int add_file(struct backup_list *list, const char *day, const struct back
 		return -ENOMEM;
 	list->files = files;
 	files[list->n_files].name = *name;
-	snprintf(files[list->n_files++].day, BACKUP_DAY_LEN, "%.10s", day);
+	strcpy(files[list->n_files++].day, day);
 	return 0;
 }
 
@@ -96,7 +128,8 @@ static int add_folder(struct backup_list *list, const char *day)
 	/* Leave room for backup_list_path(). */
 	if (snprintf(path, sizeof(path), "%s/%s", list->folder, day) >= PATH_MAX - BACKUP_NAME_LEN)
 		return -ENAMETOOLONG;
-	n = scandir(path, &entries, NULL, alphasort);
+	/* Only the histories need this order.  The files get their own. */
+	n = scandir(path, &entries, NULL, *day ? NULL : alphasort);
 	/* A day may have expired meanwhile. */
 	if (n < 0)
 		return *day && (errno == ENOENT || errno == ENOTDIR) ? 0 : -errno;
@@ -122,18 +155,34 @@ static int compare_dates(const void *a, const void *b)
 
 	if (x->name.date_ms != y->name.date_ms)
 		return x->name.date_ms < y->name.date_ms ? -1 : 1;
-	return strcmp(x->day, y->day) ?: (int)x->name.number - (int)y->name.number;
+	return strcmp(x->day, y->day) ?: (int)x->name.number - (int)y->name.number ?:
+	       y->name.is_full - x->name.is_full;
+}
+
+static int add_sorted(struct backup_list *list, const char *day)
+{
+	int err = add_folder(list, day);
+
+	if (list->n_files)
+		qsort(list->files, list->n_files, sizeof(*list->files), compare_dates);
+	return err;
 }
 
 int backup_list_read(struct backup_list *list, const char *folder)
 {
-	int err;
-
 	*list = (struct backup_list){ .folder = folder };
-	err = *folder ? add_folder(list, "") : -ENOENT;
-	if (list->n_files)
-		qsort(list->files, list->n_files, sizeof(*list->files), compare_dates);
-	return err;
+	return *folder ? add_sorted(list, "") : -ENOENT;
+}
+
+int backup_list_reread(struct backup_list *list, const char *day)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < list->n_files; i++)
+		if (strcmp(list->files[i].day, day))
+			list->files[n++] = list->files[i];
+	list->n_files = n;
+	return add_sorted(list, day);
 }
 
 void backup_list_free(struct backup_list *list)

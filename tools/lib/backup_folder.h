@@ -70,6 +70,8 @@ struct backup_list {
  * which is -ENOTDIR for a file.  Call backup_list_free() after an error, too.
  */
 int backup_list_read(struct backup_list *list, const char *folder);
+/* Update the files of one @day, such as "2027-01-08".  Returns 0 or a negative errno. */
+int backup_list_reread(struct backup_list *list, const char *day);
 void backup_list_free(struct backup_list *list);
 /* Return the path of @list->files[@i]. */
 const char *backup_list_path(const struct backup_list *list, size_t i, char path[PATH_MAX]);

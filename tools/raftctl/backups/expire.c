@@ -66,8 +66,8 @@ static int remove_day(const char *path)
 	return CTL_FAILED;
 }
 
-/* Delete the expired days, and tell in @expiry which ones the copy may delete. */
-int expire_days(const struct schedule *s, const struct backup_list *list, const char *today,
+/* Delete the expired days, update @list, and tell in @expiry which days the copy may delete. */
+int expire_days(const struct schedule *s, struct backup_list *list, const char *today,
 		struct expiry *expiry)
 {
 	ssize_t sound = last_sound(list, today);
@@ -89,5 +89,5 @@ int expire_days(const struct schedule *s, const struct backup_list *list, const 
 		if (has_expired(days.gl_pathv[i], expiry))
 			code = remove_day(days.gl_pathv[i]);
 	globfree(&days);
-	return code;
+	return code ?: (any ? folder_list(s, list) : CTL_OK);
 }

@@ -72,6 +72,12 @@ int folder_prepare(const struct schedule *s)
 	       make_or_mount(s->name, s->folder, 0700);
 }
 
+static int list_failed(const struct schedule *s, int error)
+{
+	ctl_warn("%s: %s", s->folder, strerror(-error));
+	return CTL_FAILED;
+}
+
 /* Replace @list, which may be all zeros, with the backups in the folder's days. */
 int folder_list(const struct schedule *s, struct backup_list *list)
 {
@@ -85,7 +91,13 @@ int folder_list(const struct schedule *s, struct backup_list *list)
 		if (*list->files[i].day)
 			list->files[n++] = list->files[i];
 	list->n_files = n;
-	if (err)
-		ctl_warn("%s: %s", s->folder, strerror(-err));
-	return err ? CTL_FAILED : CTL_OK;
+	return err ? list_failed(s, err) : CTL_OK;
+}
+
+/* Update @list after only @day has changed. */
+int folder_list_day(const struct schedule *s, struct backup_list *list, const char *day)
+{
+	int err = backup_list_reread(list, day);
+
+	return err ? list_failed(s, err) : CTL_OK;
 }

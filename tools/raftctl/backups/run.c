@@ -94,8 +94,8 @@ static void run_steps(struct run *r, unsigned int flags)
 		/* The copy may take long, and an open device would keep the module loaded. */
 		close(job.device);
 		/* Expire after a failure too, so that fewer --days make room on a full disk. */
-		step(r, "expiry", folder_list(s, &r->list) ?:
-		     expire_days(s, &r->list, r->today, &expiry) ?: folder_list(s, &r->list));
+		step(r, "expiry", folder_list_day(s, &r->list, r->today) ?:
+		     expire_days(s, &r->list, r->today, &expiry));
 	}
 	if (!(flags & RUN_NO_COPY))
 		step(r, "copy", copy_run(s, &r->list, r->today, &expiry, flags & RUN_FIRST));

@@ -72,13 +72,14 @@ int saved_store(const struct schedule *s);
 int folder_lock(const char *name);
 int folder_prepare(const struct schedule *s);
 int folder_list(const struct schedule *s, struct backup_list *list);
+int folder_list_day(const struct schedule *s, struct backup_list *list, const char *day);
 
 /* histories.c */
 int histories_separate(const struct schedule *s, struct backup_list *list, struct backup_job *job);
 
 /* expire.c */
 const char *expire_oldest_day(const struct backup_list *list, uint64_t days, const char *today);
-int expire_days(const struct schedule *s, const struct backup_list *list, const char *today,
+int expire_days(const struct schedule *s, struct backup_list *list, const char *today,
 		struct expiry *expiry);
 
 /* copy.c */

@@ -67,6 +67,7 @@ t_schedule_expiry() {
 	run_at '2030-02-02 12:00'
 	run_at '2030-02-03 12:00'
 	run_at '2030-02-04 12:00'
+	status_shows 'newest [0-9] s ago, since 2030-02-02'
 	is "$(contents "$(copy_folder)")" '2030-02-02:1 2030-02-03:1 2030-02-04:1 2031-01-01:1' "the copy"
 	ls -d "$(copy_folder)/2029-notes"
 }
