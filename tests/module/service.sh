@@ -15,6 +15,12 @@ service_at() {
 # guard_of KEEPER: prints the pid of this keeper's guard process.
 guard_of() { pgrep -P "$1" -x raftctl-guard; }
 
+# searched KEEPER: prints the files in /proc that this keeper opens in five seconds, the time of one search.
+searched() {
+	timeout 5 strace -o "$TMP/opened" -e trace=open,openat -p "$1" 2>/dev/null || :
+	grep -o '/proc/[^"]*' "$TMP/opened"
+}
+
 # two: prints each instance of the service that kept running after a later instance had started.
 two() {
 	sort -n "$TICKS" | awk '

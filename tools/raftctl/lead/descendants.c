@@ -5,6 +5,9 @@
  * A process can leave the service's control group: pam_systemd moves su(1) into a login session.
  * The keeper is a subreaper, so such a process is still its descendant.  The keeper moves it back,
  * and the service has stopped only when no descendant is left.
+ *
+ * A host can have many thousands of processes.  One that is not a descendant never becomes one, so
+ * later searches skip it.  /proc gives each process a new inode, which reveals a reused pid.
  */
 #include "node.h"
 
@@ -18,10 +21,24 @@
 
 #include "attribute.h"
 
+#define UNKNOWN_PARENT	-1
+/* /proc lists this number if it has no memory for an inode. */
+#define UNKNOWN_INODE	1
+
+/**
+ * struct process - an entry of /proc
+ * @pid: its name
+ * @inode: its inode number
+ * @parent: 0 if there is none in this PID namespace, or if the process was skipped as foreign
+ * @zombie: it has exited
+ * @is_foreign: it is certainly no descendant of the keeper
+ */
 struct process {
 	pid_t pid;
+	ino_t inode;
 	pid_t parent;
 	bool zombie;
+	bool is_foreign;
 };
 
 /* Sorted by pid. */
@@ -35,6 +52,8 @@ struct process_table {
  * the keeper has inherited them as children from a shell.
  */
 static struct process_table older;
+/* The result of the last search. */
+static struct process_table previous;
 
 static int compare_pids(const void *a, const void *b)
 {
@@ -48,17 +67,27 @@ static struct process *find_process(const struct process_table *t, pid_t pid)
 	return t->n ? bsearch(&key, t->all, t->n, sizeof(key), compare_pids) : NULL;
 }
 
+/* Has the last search found that @p, which may be NULL, is foreign? */
+static bool was_foreign(const struct process *p)
+{
+	const struct process *old = p ? find_process(&previous, p->pid) : NULL;
+
+	return old && old->is_foreign && old->inode == p->inode && p->inode != UNKNOWN_INODE;
+}
+
 /* Read /proc/PID/status, because /proc/PID/stat blocks if the process hangs in execve(2). */
 static bool read_process(struct process *p)
 {
 	char text[512], *parent;
 	ssize_t len = rko_attribute_read(text, sizeof(text), "/proc/%d/status", p->pid);
 
+	p->parent = UNKNOWN_PARENT;
 	if (len < 0)
 		return len != -ENOMEM && len != -ENFILE && len != -EMFILE;
 	p->zombie = strstr(text, "\nState:\tZ");
 	parent = strstr(text, "\nPPid:");
-	if (parent)
+	/* A dead task shows no parent, although its pid lives on after a thread's execve(2). */
+	if (parent && !strstr(text, "\nState:\tX"))
 		p->parent = atoi(parent + strlen("\nPPid:"));
 	return true;
 }
@@ -80,13 +109,22 @@ static bool read_processes(struct process_table *t)
 	complete = t->all;
 	for (i = 0; i < n; i++) {
 		if (t->all) {
-			t->all[t->n].pid = atoi(names[i]->d_name);
-			complete &= read_process(&t->all[t->n++]);
+			struct process *p = &t->all[t->n++];
+
+			*p = (struct process){ atoi(names[i]->d_name), names[i]->d_ino };
+			complete &= was_foreign(p) || read_process(p);
 		}
 		free(names[i]);
 	}
 	free(names);
 	return complete;
+}
+
+/* Trust only a parent that two searches have seen, because its pid may be reused during one. */
+static bool is_foreign(const struct lead_node *node, const struct process_table *t,
+		       const struct process *p)
+{
+	return !p->parent || (p->parent != node->keeper && was_foreign(find_process(t, p->parent)));
 }
 
 static bool belongs_to_service(const struct lead_node *node, const struct process_table *t,
@@ -113,20 +151,22 @@ static bool belongs_to_service(const struct lead_node *node, const struct proces
 bool lead_descendants_gather(const struct lead_node *node)
 {
 	struct process_table t;
-	const struct process *p;
+	struct process *p;
 	bool found;
 
 	if (!node->keeper || !node->has_command)
 		return false;
 	found = !read_processes(&t);
 	for (p = t.all; p < t.all + t.n; p++) {
-		if (!belongs_to_service(node, &t, p))
+		p->is_foreign = is_foreign(node, &t, p);
+		if (p->is_foreign || !belongs_to_service(node, &t, p))
 			continue;
 		found |= !p->zombie || getpid() == node->keeper;
 		if (lead_cgroup_escaped(node, p->pid) && lead_cgroup_join(node, p->pid))
 			kill(p->pid, SIGKILL);
 	}
-	free(t.all);
+	free(previous.all);
+	previous = t;
 	return found;
 }
 

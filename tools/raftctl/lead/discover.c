@@ -9,6 +9,7 @@
 #include "node.h"
 
 #include <dirent.h>
+#include <search.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -22,7 +23,7 @@
  * @uring: the disks that the other processes have open
  * @check: the session of the last check, or 0
  * @own_namespace: the keeper's mount namespace
- * @last_namespace: the one that was read last
+ * @namespaces: the others that have been read, as a tree of tsearch(3)
  * @processes: the processes seen so far
  * @files: the open files read so far
  * @resume: the number of processes whose files this search has read or skipped
@@ -33,7 +34,7 @@ struct search {
 	struct lead_devices uring;
 	pid_t check;
 	ino_t own_namespace;
-	ino_t last_namespace;
+	void *namespaces;
 	unsigned int processes;
 	unsigned int files;
 	unsigned int resume;
@@ -53,14 +54,35 @@ static void search_namespace(struct search *s, pid_t pid)
 	lead_mounts_read_hidden(getpid(), false, &of_host);
 }
 
+static int compare_namespaces(const void *a, const void *b)
+{
+	const ino_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+/* Is this the first process in @namespace?  Each namespace may have all of the host's mounts. */
+static bool is_first_in(struct search *s, ino_t namespace)
+{
+	ino_t *key;
+
+	if (tfind(&namespace, &s->namespaces, compare_namespaces))
+		return false;
+	key = malloc(sizeof(*key));
+	if (!key)
+		return true;
+	*key = namespace;
+	if (!tsearch(key, &s->namespaces, compare_namespaces))
+		free(key);
+	return true;
+}
+
 static void search_process(struct search *s, pid_t pid)
 {
 	ino_t namespace = lead_mounts_namespace(pid);
 
-	if (namespace && namespace != s->own_namespace && namespace != s->last_namespace) {
-		s->last_namespace = namespace;
+	if (namespace && namespace != s->own_namespace && is_first_in(s, namespace))
 		search_namespace(s, pid);
-	}
 	if (s->processes++ < resume || s->files >= FILES_PER_SEARCH)
 		return;
 	s->files += lead_open_files_raw(pid, &s->raw, &s->uring);
@@ -136,6 +158,7 @@ void lead_discover(const struct lead_node *node, pid_t check)
 	list_own(node, &s.mounted, 0);
 	list_own(node, &s.uring, RAFT_DISK_RAW);
 	list_own(node, &s.raw, LEAD_DISK_NO_URING);
+	tdestroy(s.namespaces, free);
 	free(s.mounted.all);
 	free(s.uring.all);
 	free(s.raw.all);

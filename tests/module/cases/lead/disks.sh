@@ -185,6 +185,24 @@ t_disk_of_host() {
 }
 t "no move waits for a disk that the host has mounted before or since, or that is read-only" t_disk_of_host 4
 
+t_disk_two_namespaces() {
+	file_system
+	mkdir -p /mnt/tdb
+	program_on_1 sh -ec "unshare --mount sleep 1d & first=\$!
+		unshare --mount sh -ec '$MOUNT; exec sleep 1d' & echo \$! >$TMP/program
+		sleep 1; nsenter -m -t \$first sleep 1d & wait"
+	sleep 20
+	program=$(<"$TMP/program")
+	searched "${keeper[1]}" >"$TMP/files"
+	is "$(grep -cE "^/proc/($(pgrep -d '|' -xf 'sleep 1d'))/mountinfo" "$TMP/files")" 2 \
+		"the lists of mounts in one search"
+	visit
+	ctl 1 transfer g 2
+	still_awaited "beside the visitor"
+	moves_after kill "$visitor"
+}
+t "each mount namespace of the program is searched, and only once" t_disk_two_namespaces 4
+
 t_disk_propagated() {
 	image "$TMP/later"
 	mount -m -t tmpfs --make-shared none /mnt/tshared

@@ -239,6 +239,44 @@ t_lead_escape() {
 }
 t "raftctl lead: a process that leaves the control group ends with the service" t_lead_escape
 
+t_lead_foreign() {
+	local pid_max foreign
+	pid_max=$(</proc/sys/kernel/pid_max)
+	# shellcheck disable=SC2064
+	trap "echo $pid_max >/proc/sys/kernel/pid_max" EXIT
+	# Only the pids from 300 on are reused.
+	echo 600 >/proc/sys/kernel/pid_max
+	until ( [ $BASHPID -ge 300 ] ); do :; done
+	sleep 1d &
+	foreign=$!
+	mkfifo "$TMP/go"
+	cat >"$TMP/program" <<-END
+		read -r <$TMP/go
+		for _ in {300..600}; do
+			(
+				[ \$BASHPID = $foreign ] || exit
+				echo 0 >/sys/fs/cgroup/cgroup.procs
+				touch $TMP/left
+				exec sleep 1d
+			)
+		done
+	END
+	rm -rf /run/raft
+	cluster g 1
+	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" lead g --stop 2s -- bash "$TMP/program" &
+	keeper[1]=$!
+	sleep 60
+	searched "${keeper[1]}" >"$TMP/files"
+	grep -q /status "$TMP/files"
+	is "$(matching "^/proc/$foreign/" cat "$TMP/files")" "" "what the keeper reads of a foreign process"
+	kill "$foreign"
+	wait "$foreign" || :
+	echo >"$TMP/go"
+	until_true test -e "$TMP/left"
+	until_true grep -qvx '0::/' "/proc/$foreign/cgroup"
+}
+t "raftctl lead: a foreign process is not searched again, but the next one with its pid is" t_lead_foreign 1
+
 t_lead_flapping() {
 	local i old
 	keepers 3
