@@ -15,6 +15,7 @@
 #   eight     eight blocking writers: in memory, and on disks beside libraft
 #   etcd      raft-etcd and etcd, with and without encryption between the members
 #   bulk      raft-etcd and etcd on one node: large transactions, and calls that visit all keys
+#   tools     raftctl tail, raftdump, a scheduled backup, and raftctl lead on a crowded host
 #
 # The default is all but the guard, and takes about eight minutes. KO=FILE counts another module.
 set -eu -o pipefail
@@ -32,7 +33,7 @@ case ${1:-} in
 --tap) mode=$1; set -- guard ;;
 --record | --profile) mode=$1; shift ;;
 esac
-[ $# != 0 ] || set -- module python libraft eight etcd bulk
+[ $# != 0 ] || set -- module python libraft eight etcd bulk tools
 for part; do
 	case $part in
 	guard) ;;
@@ -43,7 +44,8 @@ for part; do
 		packages+=(bench) vm=(-m 1536)
 		;;
 	etcd | bulk) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
-	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|python|libraft|eight|etcd|bulk]..." ;;
+	tools) programs+=(build/raftdump) vm=(-m 1536) ;;
+	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|python|libraft|eight|etcd|bulk|tools]..." ;;
 	esac
 done
 if [ "$mode" = --profile ]; then

@@ -243,6 +243,87 @@ part_etcd() {
 	ENCRYPTED=1 etcd_loads etcd ', peer, key'
 }
 
+# run_once LOAD COUNT SHELL_COMMAND: the whole life of a command, divided by COUNT.
+run_once() { measure "$1" span "$2" "echo; $3 >/dev/null && echo"; }
+
+print_loads() { # print_loads COMMANDS
+	propose -t 64 -b 64 -s 256 -n "$1" >/dev/null
+	ctl 1 backup g log.backup >/dev/null
+	run_once warm-up 1 './raftdump --check log.backup'
+	run_once tail "$1" './raftctl tail g --no-follow'
+	run_once 'tail, json' "$1" './raftctl tail g --no-follow --json'
+	run_once raftdump "$1" './raftdump log.backup'
+}
+
+# The last run of a day. It reads none of the files between a day's first and last, so they are empty.
+backup_load() { # backup_load DAYS
+	local i day folder names
+	mkdir -p /var/backups /etc/raft
+	mount -t tmpfs none /var/backups
+	echo "days = $1" | install -m 600 /dev/stdin /etc/raft/g.backups
+	for ((i = 0; i < $1; i++)); do
+		day=$(date -u +%F -s 'tomorrow 00:00')
+		folder=/var/backups/raft/g/$day
+		mkdir -p "$folder"
+		ctl 1 backup g "$folder/" >/dev/null
+		mapfile -t names < <(awk -v day="$day" 'BEGIN { for (m = 1; m < 1438; m++)
+			printf "%04d_%s_%02d-%02d-00Z.commands\n", m + 1, day, m / 60, m % 60 }')
+		(cd "$folder"; touch "${names[@]}")
+	done
+	mkdir /var/backups/aside
+	cp "$folder"/*.backup /var/backups/aside
+	date -u -s 23:58 >/dev/null
+	ctl 1 backup g /var/backups/aside/ >/dev/null
+	day=$(echo /var/backups/aside/*.commands)
+	mv "$day" "$folder/1439_${day#*_}"
+	date -u -s 23:59 >/dev/null
+	run_once 'scheduled backup' 1 './raftctl backup g --saved'
+	ls "$folder"/1440_*.commands >/dev/null
+	umount /var/backups
+}
+
+# After its first ten seconds, the keeper searches /proc every five.
+lead_load() { # lead_load LOAD COMMAND...
+	in_background 1 ./raftctl lead g -- "${@:2}"
+	sleep 30
+	measure "$1" idle
+	kill "${pids[@]}"
+	wait "${pids[@]}" || :
+	pids=()
+}
+
+processes_load() { # processes_load PROCESSES
+	mkfifo blocker
+	# Each waits in open(2) for a writer. The subshell keeps the table of jobs, which each would copy, empty.
+	busybox sh -c "for i in \$(seq $1); do (true <blocker &); done"
+	[ "$(pgrep -c busybox)" -ge "$1" ]
+	lead_load 'lead, processes' sleep 1d
+	: >blocker
+	rm blocker
+}
+
+# The service's 20 processes alternate between two mount namespaces.
+mounts_load() { # mounts_load POWER_OF_TWO
+	local i
+	mkdir -p mounts
+	mount -t tmpfs none mounts
+	for ((i = 0; i < $1; i++)); do mount --mkdir --rbind mounts mounts/$i; done
+	# shellcheck disable=SC2016
+	lead_load 'lead, mounts' bash -c 'unshare -m sleep 1d & a=$!; unshare -m sleep 1d & b=$!; sleep 1
+		for i in {1..9}; do nsenter -m -t $a sleep 1d & nsenter -m -t $b sleep 1d & done; wait'
+	umount --lazy mounts
+}
+
+part_tools() {
+	local NODES=(1)
+	KO_LOG=64M KO_RETAIN=65536 group_up /run/memory 100 1000
+	backup_load 8
+	print_loads 16384
+	processes_load 3000
+	mounts_load 10
+	stop ko
+}
+
 modinfo -F depends ./*.ko | tr , ' ' | xargs -r modprobe -a
 lab_net_up 3
 (umask 077; ./raftctl genkey >key)

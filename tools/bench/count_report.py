@@ -42,6 +42,14 @@ WITHOUT_COMMANDS = {
     "idle": "an idle group, each second",
     "idle daemons": "the same with raft-etcd",
 }
+TOOLS = {
+    "tail": "raftctl tail, each command",
+    "tail, json": "the same with ``--json``",
+    "raftdump": "raftdump of a backup, each command",
+    "scheduled backup": "a scheduled backup, beside 8 days of files",
+    "lead, processes": "raftctl lead beside 3,000 processes, each second",
+    "lead, mounts": "the same beside 1,024 mounts",
+}
 IN_MEMORY = {
     BATCH: "batch of 64",
     "no offload": "batch, no segmentation offload",
@@ -167,6 +175,7 @@ def counts_tables(run: Run) -> str:
             + counts_table(run.today, "One node with 24,576 keys", BULK,
                            {"raft-etcd": "", "etcd": ", peer"})
             + counts_table(run.today, "Without commands", WITHOUT_COMMANDS, OWN | PEER)
+            + counts_table(run.today, "Tools", TOOLS, {"instructions": ""})
             + f"Counted with {run.toolchain}.\n")
 
 
