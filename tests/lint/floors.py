@@ -21,7 +21,7 @@ FLOORS = {
              "format"],
     "tools/etcd": ["", "history", "import", "remote", "api", "replica", "store", "net", "codec",
                    "base"],
-    "tools/raftctl": ["", "setup", "status", "lead", "backups", "log", "group", "disk", "common"],
+    "tools/raftctl": ["", "setup", "status", "backups", "log", "group", "lead", "disk", "common"],
     "tools/sim": ["", "fuzz", "run", "world", "check", "state", "scenario"],
 }
 CIRCLE = 3
