@@ -433,22 +433,30 @@ t_late_proposal() {
 t "a proposal whose time is up is readable, or its outcome is unknown" t_late_proposal 1
 
 # The module's thread is delayed just after it applies a command, and the group is stopped during
-# that delay. If the command is acknowledged, a reader must still receive it.
+# that delay. The command is acknowledged, so a reader must still receive it.
 t_late_stop() {
-	local hook reader writer
+	local hook reader writer stopper
 	cluster g 1 ProposeTimeout=300s
 	hook=$(hooks 1)
 	ctl 1 propose -g g first >/dev/null
-	ns 1 cat /dev/raft >"$TMP/read" 2>/dev/null &
+	nsenter --net=/run/netns/n1 cat /dev/raft >"$TMP/read" 2>/dev/null &
 	reader=$!
 	until_true grep -aq first "$TMP/read" || fail "the reader gets nothing"
 	echo "late-applied 5000" >"$hook"
 	ctl 1 propose -g g last >/dev/null &
 	writer=$!
 	sleep 2
-	raft_down g 1
+	raft_down g 1 &
+	stopper=$!
+	sleep 1
+	# A sleeping reader would notice nothing before the thread wakes it, so restart its read.
+	kill -STOP $reader
+	sleep 0.1
+	kill -CONT $reader
+	wait $stopper
 	wait $reader || true
-	! wait $writer || grep -aq last "$TMP/read" || fail "the reader misses an acknowledged command"
+	wait $writer || fail "the command is not acknowledged"
+	grep -aq last "$TMP/read" || fail "the reader misses an acknowledged command"
 }
 t "a reader gets all that is acknowledged before it hears of the stop" t_late_stop 1
 
