@@ -187,6 +187,21 @@ t_folder_starts_anew() {
 }
 t "a gap, a bad file, a long chain, another log or new retention begins a full backup" t_folder_starts_anew 2
 
+# The new log begins just where the folder ends, so it has no command to compare, and no gap.
+t_folder_other_history() {
+	cluster g 1
+	with_state_machine
+	write 5
+	adds backup
+	raft_down g 1
+	rm "$RAFT_DIR"/g.?.*
+	cluster g 1
+	write 8
+	compact 3
+	adds backup
+}
+t "a new group does not continue the old one's chain" t_folder_other_history 1
+
 restart() { raft_down g 1; "${@:-:}"; raft_up g 1; ctl 1 read g >/dev/null; }
 save_node() { rm -rf "$TMP/earlier"; cp -a "$RAFT_DIR" "$TMP/earlier"; cp "$TMP/ledger" "$TMP/earlier.ledger"; }
 roll_back() { rm "$RAFT_DIR"/g.1.*; cp -a "$TMP/earlier/." "$RAFT_DIR"; cp "$TMP/earlier.ledger" "$TMP/ledger"; }
