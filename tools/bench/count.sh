@@ -17,7 +17,7 @@
 #   bulk      raft-etcd and etcd on one node: large transactions, and calls that visit all keys
 #   tools     raftctl tail, raftdump, a scheduled backup, and raftctl lead on a crowded host
 #
-# The default is all but the guard, and takes about eight minutes. KO=FILE counts another module.
+# The default is all but the guard, and takes about ten minutes. KO=FILE counts another module.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
