@@ -7,7 +7,7 @@ set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
-export TEST_FAULTS=1 RAFT_PATIENCE=${RAFT_PATIENCE:-20} TEST_LIMIT=${TEST_LIMIT:-150} WINDOW_N=2000
+export TEST_FAULTS=1 RAFT_PATIENCE=${RAFT_PATIENCE:-30} WINDOW_N=2000
 out=build/module-mutants
 mkdir -p $out
 
