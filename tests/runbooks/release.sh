@@ -101,3 +101,16 @@ t_upgrade() {
 	verify
 }
 t "the last release's three kinds of backup through a rolling upgrade, the way back, and forward again" t_upgrade
+
+t_pair_upgrade() {
+	pair
+	deploy_released
+	prepare_upgrade
+	prepare_backups
+	follow releases 'Backups that 0.13 has set up'
+	after_step() { :; }
+	follow upgrade 'Upgrade the machines'
+	until_true rmmod raft_released
+	verify
+}
+t "rolling upgrade of two servers and a third machine" t_pair_upgrade 4
