@@ -53,8 +53,6 @@ machine_install() {
 	# Every machine's udev gets every event, so a boot announces only the disk.
 	printf '%s\n' '[Service]' ExecStart= 'ExecStart=udevadm trigger /sys/class/block/loop0' |
 		install -D -m 644 /dev/stdin "$root/etc/systemd/system/systemd-udev-trigger.service.d/lab.conf"
-	# The guest runs in a chroot, where nobody may create a user namespace.
-	printf '%s\n' '[Service]' PrivateUsers=no | install -D -m 644 /dev/stdin "$root/etc/systemd/system/prometheus.service.d/lab.conf"
 	for unit in "${MASKED[@]}"; do
 		ln -s /dev/null "$root/etc/systemd/system/$unit"
 	done
