@@ -144,6 +144,9 @@ t_small_log() {
 	shows 1 full yes
 	ctl 1 propose small
 	shows 1 full no
+	# Until it is written, each command counts as a whole block. That must not refuse a batch early.
+	seq 100000 | refused 1 'log is full' propose g 1 -q --batch 64
+	refused 1 'log is full' ctl 1 propose small
 }
 t "a small log takes whatever fits, and is not called full while it commits" t_small_log 1
 

@@ -68,12 +68,27 @@ t_raw_keeper_frozen() { cached_write; kill -STOP "${keeper[1]}"; moves_clean; }
 t "the guard of a frozen keeper empties the cache" t_raw_keeper_frozen 4
 
 # The program hangs on another disk, and ends only after raftctl has.
+t_raw_stalled_guard() {
+	cached_write
+	trap 'dmsetup resume db' EXIT
+	dmsetup suspend --noflush --nolockfs db
+	kill -KILL "${keeper[1]}"
+	ctl 1 transfer g 2
+	still_awaited "beside the write"
+	dmsetup resume db
+	moves_clean
+}
+t "... and if the guard has killed the program" t_raw_stalled_guard 4
+
 t_raw_stuck_program() {
 	part hung 1 1
 	trap 'dmsetup resume hung' EXIT
 	dmsetup suspend --noflush --nolockfs hung
 	cached_write 'exec dd if=/dev/mapper/hung of=/dev/null count=1 bs=4k iflag=direct'
 	ctl 1 transfer g 2
+	# Look early, because the kernel's own writeback starts five seconds after the write.
+	keeper_says 1 'two may run'
+	is "$(on_disk)" old "the disk beside the program"
 	still_awaited "beside the program"
 	signal_both KILL 1
 	dmsetup resume hung

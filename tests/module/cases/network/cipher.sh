@@ -60,3 +60,16 @@ t_cipher_downgrade() {
 	is "$(raft_get g $follower term)" "$term" "the term"
 }
 t "a node restarts without AES-GCM, and with it again, and no election follows" t_cipher_downgrade
+
+t_cipher_offer_expires() {
+	local follower
+	cipher_cluster 3
+	follower=$((leader % 3 + 1))
+	uses_cipher "$leader" AES-256-GCM $follower
+	ns $follower tc qdisc add dev eth0 root netem loss 100%
+	echo N >/sys/module/raft/parameters/aes_gcm
+	raft_down g $follower
+	raft_up g $follower
+	shows $follower leader "$leader"
+}
+t "... and it hears its leader even if its own datagrams are lost" t_cipher_offer_expires

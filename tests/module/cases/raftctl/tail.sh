@@ -167,18 +167,21 @@ t "tail --last 0 prints a command that was proposed during an election" t_tail_n
 
 # The reader is paused between two attempts at its barrier, so the command is sure to overtake it.
 t_tail_new_overtakes() {
+	local faults
 	cluster g 3
+	faults=$(hooks 1)
 	ctl "$leader" transfer g 3
 	ctl 3 propose -g g -q old
+	same_logs g 1 2 3
+	# Node 1 can only vote for node 2, and its barrier gets no answer.
+	printf 'drop %s 0 0\n' prevote read_index >"$faults"
 	pull 2
 	ctl 3 down g --no-transfer
 	follows out --last 0 --count 1
-	sleep 0.5
-	kill -STOP $reader
 	sleep 2
 	mend 2
 	ctl 2 propose -g g -q first
-	kill -CONT $reader
+	echo undrop >"$faults"
 	sleep 2
 	ctl 2 propose -g g -q later
 	wait $reader
