@@ -37,14 +37,18 @@ set_up_as_released() {
 	at 1 'systemctl -q enable --now raft-firewall'
 }
 
-# The choices in the release notes' steps for the backups. OTHER_STORAGE names a machine, and OPTIONS has those of each.
+# follow_upgrade: the release notes' steps for the backups, and then the rolling upgrade.
+# OTHER_STORAGE names a machine, and OPTIONS has the backup options of each.
 declare -A OPTIONS=()
-prepare_backups() {
+follow_upgrade() {
 	after_step() {
 		WHO['that machine if it had another DIRECTORY']=$(matching "$current" echo "${OTHER_STORAGE:-}")
 		CHOICE['--days 8 --copy raft-backup@monitor:']=${OPTIONS[$current]:-}
 		[[ $1 != 3 || -z ${OPTIONS[$current]:-} ]] || at "$current" 'raftctl status store' | grep 'backups on this machine have stopped'
 	}
+	follow releases 'Backups that 0.13 has set up'
+	after_step() { :; }
+	follow upgrade 'Upgrade the machines'
 }
 
 prepare_way_back() {
@@ -69,10 +73,7 @@ t_upgrade() {
 		fails_with 'would stop the backups' install_packages $i
 		at $i "test -e $OF_RELEASE; systemctl start raft-backup@store"
 	done
-	prepare_backups
-	follow releases 'Backups that 0.13 has set up'
-	after_step() { :; }
-	follow upgrade 'Upgrade the machines'
+	follow_upgrade
 	for i in 1 2 3; do at $i 'raftctl backup store --enable'; done
 	is "$(output comm -23 "$TMP/old-files" <(all_files))" "" "the files of 0.13 that are gone"
 	is "$(find "$TMP/monitor/files" -mindepth 1 -maxdepth 1 | wc -l)" 4 "the folders of the copies"
@@ -93,10 +94,7 @@ t_upgrade() {
 	is "$(grep -oP '(^groups|alert): ?\K\w*' /etc/prometheus/machines.yml | xargs)" RaftMachineDown "the rule for machines"
 
 	prepare_upgrade
-	prepare_backups
-	follow releases 'Backups that 0.13 has set up'
-	after_step() { :; }
-	follow upgrade 'Upgrade the machines'
+	follow_upgrade
 	until_true rmmod raft_released
 	verify
 }
@@ -106,10 +104,7 @@ t_pair_upgrade() {
 	pair
 	deploy_released
 	prepare_upgrade
-	prepare_backups
-	follow releases 'Backups that 0.13 has set up'
-	after_step() { :; }
-	follow upgrade 'Upgrade the machines'
+	follow_upgrade
 	until_true rmmod raft_released
 	verify
 }

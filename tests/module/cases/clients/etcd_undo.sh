@@ -112,12 +112,13 @@ t_history_progress() {
 }
 t "history shows its progress only on a terminal" t_history_progress 1
 
+# ahead TIME COMMAND...: runs COMMAND while the clock is ahead by TIME.
+ahead() { date -s "+$1" >/dev/null; "${@:2}"; date -s "-$1" >/dev/null; }
+
 t_history_clock() {
 	store
 	put /1 x
-	date -s '+1 hour' >/dev/null
-	back_up
-	date -s '-1 hour' >/dev/null
+	ahead '1 hour' back_up
 	put /2 x
 	back_up
 	is "$(changes)" '2 create /1 3 create /2' "the changes"
@@ -130,9 +131,7 @@ t_history_future_day() {
 	rm -r "$TMP"/b/*
 	put /1 x
 	back_up_today
-	date -s '+400 days' >/dev/null
-	back_up_today
-	date -s '-400 days' >/dev/null
+	ahead '400 days' back_up_today
 	put /2 x
 	back_up_today
 	is "$(changes)" '2 create /1 3 create /2' "the changes"
@@ -141,9 +140,7 @@ t_history_future_day() {
 
 	# Now it is the reader whose clock is wrong.
 	put /3 x
-	date -s '+500 days' >/dev/null
-	back_up_today
-	date -s '-500 days' >/dev/null
+	ahead '500 days' back_up_today
 	is "$(verdicts 4)" 'delete /3' "the undo of a write in the newest day"
 }
 t "a day that a wrong clock has left in the future hides no later write" t_history_future_day 1
