@@ -29,6 +29,15 @@ t_tail_from_gap() {
 }
 t "tail --from fails at a gap, and beyond the end of the log" t_tail_from_gap 1
 
+t_tail_json_killed() {
+	cluster g 1
+	lines job 2000 | propose g 1 -q --batch 50
+	{ ns 1 timeout 2 "$RAFT_TOOLS/raftctl" tail g --json || :; } | { sleep 4; cat; } >"$TMP/out"
+	(($(wc -l <"$TMP/out") > 100 && $(wc -l <"$TMP/out") < 2000)) || fail "the pipe was not full"
+	is "$(tail -c 2 "$TMP/out")" '}' "the end of the output"
+}
+t "tail --json leaves whole lines if it is killed while its reader lags" t_tail_json_killed 1
+
 t_tail_overtaken() {
 	local empty code=0
 	cluster g 1
