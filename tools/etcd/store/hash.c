@@ -24,5 +24,6 @@ uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
 	}
 	while (with_leases && (l = lease_next_granted(s, l)))
 		hash = share_mix(hash, lease_share(l));
-	return hash >> 32;
+	/* A reply omits a field that is 0, as the hash of an empty store would be. */
+	return hash >> 32 ?: 1;
 }
