@@ -314,7 +314,7 @@ static void future_days_drop(struct backup_list *list)
 	if (!n || backup_list_header(list, n - 1, &present) ||
 	    backup_list_header(list, list->n_files - 1, &future) || future.last >= present.last)
 		return;
-	replay_notice("%s/%s is in the future, so it and any later days are not read: was a clock wrong?",
+	replay_notice("%s/%s is in the future, so it and any later days are not read.  If a clock was wrong, move them away before that day",
 		      list->folder, list->files[n].day);
 	list->n_files = n;
 }

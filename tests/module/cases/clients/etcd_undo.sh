@@ -135,7 +135,7 @@ t_history_future_day() {
 	put /2 x
 	back_up_today
 	is "$(changes)" '2 create /1 3 create /2' "the changes"
-	grep "$(date -u -d '+400 days' +%Y-).* is in the future" "$TMP/notices"
+	grep "$(date -u -d '+400 days' +%Y-).* is in the future.* move them away" "$TMP/notices"
 	is "$(verdicts 3)" 'delete /2' "the undo of a later write"
 
 	# Now it is the reader whose clock is wrong.
