@@ -136,7 +136,7 @@ t "if the only node with the last command is down, the group waits for it, and h
 
 # tells I NODE...: node I says that these nodes were restored, and calls no member silent.
 tells() {
-	local node advice='its VM was restored.*vm-snapshot.rst: raftctl recover .*--lost-nothing'
+	local node advice='its VM was restored.*follow .*vm-snapshot.rst$'
 	for node in "${@:2}"; do
 		status_says "$1" "RESTORED +node $node: $advice"
 		unhealthy "$1" "$node" 'RESTORED'
@@ -284,7 +284,8 @@ t_restored_while_running() {
 	incarnation=$(raft_get g 1 incarnation)
 	new_vm_id 1
 	klog_gets 'the VM of node 1 was restored'
-	klog_gets 'node 1 was admitted'
+	klog_gets 'node 1: its VM was restored, so it goes on as boot'
+	klog_gets 'node 1 is new, has lost its log, or was restored'
 	heals 1 2 3
 	isnt "$(raft_get g 1 incarnation)" "$incarnation" "the incarnation"
 	new_vm_id 1 2 3
