@@ -51,7 +51,7 @@ static void warning_print(const struct recovery *r)
 		"  the last entry is %llu, of term %llu; entries up to %llu are known to be committed\n"
 		"%s%sThis creates a NEW group%s from these entries.\n"
 		"This node is its only voter.  Go on only if a majority of the old group is\n"
-		"lost for good.\n"
+		"lost for good, or went back to an earlier state.\n"
 		"  LOST     Acknowledged commands that never reached this node.  There is no\n"
 		"           way to tell whether there are any.\n"
 		"  KEPT     Entries above index %llu become committed, although they may never\n"
