@@ -92,6 +92,7 @@ static const struct raft_case raft_cases[] = {
 	{ "image_in_steps", case_image_in_steps },
 	{ "replay_waits_for_disk", case_replay_waits_for_disk },
 	{ "image_keeps_removed_members", case_image_keeps_removed_members },
+	{ "image_keeps_highest_id", case_image_keeps_highest_id },
 	{ "transfer_blocks_local_snapshot", case_transfer_blocks_local_snapshot },
 	{ "installed_at_leader", case_installed_at_leader },
 	{ "bare_snapshot", case_bare_snapshot },

@@ -688,4 +688,33 @@ static inline void case_image_keeps_removed_members(struct raft_case_env *env)
 	}
 }
 
+/* A snapshot remembers a removed node through later changes, so that its id is not given again. */
+static inline void case_image_keeps_highest_id(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_config *cfg = env->alloc(env, sizeof(*cfg));
+	struct case_node *n = &c->nodes[0];
+	struct raft_hard_state hs = { .term = 1 };
+	struct raft_snapshot s;
+	u8 *meta;
+
+	case_change(c, 1, RAFT_OP_REMOVE, 3, false);
+	case_settle(c);
+	case_change(c, 1, RAFT_OP_DEMOTE, 2, false);
+	case_settle(c);
+	case_change(c, 1, RAFT_OP_REMOVE, 2, false);
+	case_settle(c);
+	case_change(c, 1, RAFT_OP_ADD_LEARNER, 2, false);
+	case_settle(c);
+	meta = case_image(c, 1, 5, &s);
+	n->r = env->alloc(env, raft_size());
+	memset(n->table, 0, sizeof(n->table));
+	*cfg = case_config(1);
+	cfg->n_members = 0;
+	CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table, CASE_EXTENTS));
+	CASE_EXPECT(c, !raft_snapshot_load(n->r, &s, meta, s.total));
+	CASE_EXPECT(c, !raft_start(n->r, &hs));
+	CASE_EXPECT(c, raft_highest_id(n->r) == 3);
+}
+
 #endif /* _RAFT_CORE_SNAPSHOT_CASES_H */
