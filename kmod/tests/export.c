@@ -45,6 +45,7 @@ EXPORT_SYMBOL_GPL(raft_extent_reclaim);
 EXPORT_SYMBOL_GPL(raft_extent_share);
 EXPORT_SYMBOL_GPL(raft_extent_pool_take);
 EXPORT_SYMBOL_GPL(raft_term_at);
+EXPORT_SYMBOL_GPL(raft_highest_id);
 EXPORT_SYMBOL_GPL(raft_snapshot_load);
 EXPORT_SYMBOL_GPL(raft_snapshot_resume);
 EXPORT_SYMBOL_GPL(raft_snapshot_encode);
