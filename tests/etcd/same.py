@@ -49,6 +49,7 @@ REQUESTS: list[Request] = [
     ("kv/put", {"key": A, "ignore_value": True}),
     ("kv/put", {"key": A, "value": b64("x"), "ignore_value": True}),
     ("kv/put", {"key": b64("none"), "ignore_value": True}),
+    ("kv/put", {"key": b64("none"), "ignore_value": True, "lease": 999}),
     ("kv/put", {"key": b64("none"), "ignore_lease": True}),
     ("kv/put", {"key": A, "lease": "5", "ignore_lease": True}),
     ("kv/put", {"key": A, "lease": "5"}),
