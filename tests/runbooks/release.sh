@@ -3,13 +3,13 @@
 # shellcheck disable=SC2034,SC2154,SC2317 # operator.sh reads the variables, and calls the functions
 # release.sh - from the last release to this version, and back by the release notes.
 
-# restores FILE: machine 3 restores this copy of "store", which must have all that clients have written.
+# restores FILE [KEYS]: machine 3 restores this copy of "store", which must have KEYS, or all that clients have written.
 restores() {
 	at 3 "raftctl restore trial $1 --log-size 4M >/dev/null
 		systemd-run -q --unit trial raft-etcd --group trial --memory 64M --listen http://127.0.0.1:12379
 		raftctl health trial --programs --timeout 1m"
 	is "$(ns 3 busybox wget -qO- --post-data '{"key":"AA==","range_end":"AA==","keys_only":true}' \
-		http://127.0.0.1:12379/v3/kv/range | grep -oP '"key":"\K\d+' | xargs)" "${WRITTEN[*]}" "the keys in $1"
+		http://127.0.0.1:12379/v3/kv/range | grep -oP '"key":"\K\d+' | xargs)" "${2:-${WRITTEN[*]}}" "the keys in $1"
 	at 3 'systemctl stop trial; raftctl leave trial --force >/dev/null; rm -r /var/lib/raft/trial.left-*'
 }
 # copies I PATTERN: lists these files in monitor's copy of machine I's "store", the newest last.
@@ -62,7 +62,7 @@ prepare_way_back() {
 }
 
 t_upgrade() {
-	local i file OTHER_STORAGE=3
+	local i file keys OTHER_STORAGE=3
 	OPTIONS=([1]='--every day --copy raft-backup@monitor:' [2]='--days 8 --copy raft-backup@monitor:' [3]='--every day')
 	deploy_released
 	set_up_as_released
@@ -78,13 +78,14 @@ t_upgrade() {
 	is "$(output comm -23 "$TMP/old-files" <(all_files))" "" "the files of 0.13 that are gone"
 	is "$(find "$TMP/monitor/files" -mindepth 1 -maxdepth 1 | wc -l)" 4 "the folders of the copies"
 	for file in "$TMP"/monitor/files/store-* "$TMP/storage/store"; do restores "$file"; done
-	file=$(copies 2 '*Z.commands' | tail -n 1)
+	file=$(copies 2 '*Z.commands' | tail -n 1) keys=${WRITTEN[*]}
 	"$RAFT_TOOLS/raftdump" --raw "$file" >"$TMP/commands"
 	at 2 'systemctl -q enable --now raft-firewall'
 
 	prepare_way_back
 	follow releases 'Back to 0.13'
 	at 3 "raftdump --raw $file" | cmp - "$TMP/commands"
+	restores "$file" "$keys"
 	for file in "$(copies 1 'store.???.backup' | tail -n 1)" "$(copies 2 '*Z.*' | tail -n 1)" "$TMP"/storage/store.???.backup; do
 		restores "$file"
 	done
