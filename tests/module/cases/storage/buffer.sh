@@ -3,7 +3,8 @@
 # buffer.sh - the large buffer for the log's writes is allocated only for large writes.
 # machine: um
 
-vmalloc_used() { awk '/^VmallocUsed:/ { print $2 }' /proc/meminfo; }
+# The stacks of processes count too, and are freed only a moment after their exit.
+vmalloc_used() { sleep 0.5; awk '/^VmallocUsed:/ { print $2 }' /proc/meminfo; }
 
 # The module keeps two large buffers in a pool, so only further groups allocate one.
 t_tiny_commands() {
