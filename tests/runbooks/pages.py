@@ -120,8 +120,11 @@ def script(page, title):
 
 def problems(manual, cases):
     followed = set()
-    for name, body in re.findall(r"(?ms)^(t_\w+)\(\) \{$(.*?)^\}", cases):
-        if re.search(rf"(?m)^t .* {name}\b", cases):
+    bodies = dict(re.findall(r"(?ms)^(\w+)\(\) \{$(.*?)^\}", cases))
+    for name, body in bodies.items():
+        if name.startswith("t_") and re.search(rf"(?m)^t .* {name}\b", cases):
+            helpers = re.findall(r"(?m)^\t(\w+)$", body)
+            body += "".join(bodies.get(helper, "") for helper in helpers)
             followed.update(re.findall(r"(?m)^\tfollow (\S+) '(.+)'$", body))
     unfollowed = {}
     for page in sorted(manual.rglob("*.rst")):
