@@ -13,7 +13,7 @@ compaction_stuck|snapshot_flags STUCK|STUCK|STUCK +the compaction|
 log_full|state FULL|LOG FULL|FULL +the log of node 1|
 disk_bad|state DISK_BAD|BAD DISK|BAD DISK|
 disk_stays_slow|state DISK_SLOW|SLOW DISK|SLOW DISK|--strict
-vm_restored|state RESTORED|RESTORED|RESTORED +node 1: .*vm-snapshot.rst: raftctl recover .*--lost-nothing|
+vm_restored|state RESTORED|RESTORED|RESTORED +node 1: .*follow .*vm-snapshot.rst$|
 log_lost|state LOST|LOST LOG|LOST +its|
 log_new|state UNPROVEN|NEW LOG|NEW +its log|
 snapshot_refused|snapshot_flags REFUSED|REFUSED|REFUSED|--strict
