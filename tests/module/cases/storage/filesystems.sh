@@ -149,7 +149,7 @@ t_read_ahead_restarts() {
 t "a scan reads ahead again once it has passed a bad sector" t_read_ahead_restarts 1
 
 t_fuse_lock() {
-	modprobe fuse
+	modprobe -q fuse || lacking um FUSE
 	mkdir -p /mnt/tfs
 	exec 7<>/dev/fuse
 	mount -i -t fuse -o fd=7,rootmode=40700,user_id=0,group_id=0 one-file /mnt/tfs
