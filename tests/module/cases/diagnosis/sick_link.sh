@@ -42,7 +42,7 @@ t_link_loses() {
 		tc -n "${path% *}" qdisc add dev "${path#* }" root netem loss 30%
 		sleep 120
 		top_says "$leader" $follower 'LOSSY'
-		top_has "$leader" $other ok
+		top_has "$leader" $other ok || fail "node $other is not ok: $(<"$TMP/page")"
 		unhealthy "$leader" $follower 'LOSSY' --strict --timeout 1s
 		alert_fires "$leader" RaftHeartbeatsLost peer=$follower
 		tc -n "${path% *}" qdisc del dev "${path#* }" root
