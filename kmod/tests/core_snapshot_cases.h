@@ -657,13 +657,27 @@ static inline void case_installed_at_leader(struct raft_case_env *env)
 	CASE_EXPECT(d, !case_status(d, 1)->uncommitted_bytes);
 }
 
+/* Replace the cluster's first node by node @id, which knows only the snapshot @s. */
+static inline void case_start_from_image(struct case_cluster *c, u32 id,
+					 const struct raft_snapshot *s, const u8 *meta)
+{
+	struct raft_config *cfg = c->env->alloc(c->env, sizeof(*cfg));
+	struct case_node *n = &c->nodes[0];
+	struct raft_hard_state hs = { .term = 1 };
+
+	n->r = c->env->alloc(c->env, raft_size());
+	memset(n->table, 0, sizeof(n->table));
+	*cfg = case_config(id);
+	cfg->n_members = 0;
+	CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table, CASE_EXTENTS));
+	CASE_EXPECT(c, !raft_snapshot_load(n->r, s, meta, s->total));
+	CASE_EXPECT(c, !raft_start(n->r, &hs));
+}
+
 /* A node that starts from a snapshot knows which member was removed for failing to catch up. */
 static inline void case_image_keeps_removed_members(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
-	struct raft_config *cfg = env->alloc(env, sizeof(*cfg));
-	struct case_node *n = &c->nodes[0];
-	struct raft_hard_state hs = { .term = 1 };
 	struct raft_snapshot s;
 	u32 id;
 	u8 *meta;
@@ -674,13 +688,7 @@ static inline void case_image_keeps_removed_members(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->given_up == 9);
 	meta = case_image(c, 1, 3, &s);
 	for (id = 8; id <= 9; id++) {
-		n->r = env->alloc(env, raft_size());
-		memset(n->table, 0, sizeof(n->table));
-		*cfg = case_config(id);
-		cfg->n_members = 0;
-		CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table, CASE_EXTENTS));
-		CASE_EXPECT(c, !raft_snapshot_load(n->r, &s, meta, s.total));
-		CASE_EXPECT(c, !raft_start(n->r, &hs));
+		case_start_from_image(c, id, &s, meta);
 		CASE_EXPECT(c, case_status(c, 1)->removed == (id == 9));
 		CASE_EXPECT(c, case_status(c, 1)->given_up == 9);
 		CASE_EXPECT(c, c->status.given_up_index == 3);
@@ -692,9 +700,6 @@ static inline void case_image_keeps_removed_members(struct raft_case_env *env)
 static inline void case_image_keeps_highest_id(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
-	struct raft_config *cfg = env->alloc(env, sizeof(*cfg));
-	struct case_node *n = &c->nodes[0];
-	struct raft_hard_state hs = { .term = 1 };
 	struct raft_snapshot s;
 	u8 *meta;
 
@@ -707,14 +712,8 @@ static inline void case_image_keeps_highest_id(struct raft_case_env *env)
 	case_change(c, 1, RAFT_OP_ADD_LEARNER, 2, false);
 	case_settle(c);
 	meta = case_image(c, 1, 5, &s);
-	n->r = env->alloc(env, raft_size());
-	memset(n->table, 0, sizeof(n->table));
-	*cfg = case_config(1);
-	cfg->n_members = 0;
-	CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table, CASE_EXTENTS));
-	CASE_EXPECT(c, !raft_snapshot_load(n->r, &s, meta, s.total));
-	CASE_EXPECT(c, !raft_start(n->r, &hs));
-	CASE_EXPECT(c, raft_highest_id(n->r) == 3);
+	case_start_from_image(c, 1, &s, meta);
+	CASE_EXPECT(c, raft_highest_id(c->nodes[0].r) == 3);
 }
 
 #endif /* _RAFT_CORE_SNAPSHOT_CASES_H */
