@@ -42,7 +42,8 @@ t_link_loses() {
 		tc -n "${path% *}" qdisc add dev "${path#* }" root netem loss 30%
 		sleep 120
 		top_says "$leader" $follower 'LOSSY'
-		top_has "$leader" $other ok || fail "node $other is not ok: $(<"$TMP/page")"
+		# Now and then, five beacons in a row from the lossy follower are lost. LOSSY would override NO PATH.
+		top_has "$leader" $other '(ok|NO PATH)' || fail "node $other is blamed: $(<"$TMP/page")"
 		unhealthy "$leader" $follower 'LOSSY' --strict --timeout 1s
 		alert_fires "$leader" RaftHeartbeatsLost peer=$follower
 		tc -n "${path% *}" qdisc del dev "${path#* }" root
