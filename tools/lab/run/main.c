@@ -67,12 +67,15 @@ void fail(struct run *r, const char *fmt, ...)
 	longjmp(r->end, RUN_FAILED);
 }
 
-/* Read the kernel log since the last call.  Returns the first bad line, or NULL. */
+/*
+ * Read the kernel log since the last call.  Returns the first bad line, or NULL.  The reports of
+ * UBSAN are left to um.sh, which tells the module's from the kernel's own.
+ */
 static const char *kernel_complaint(void)
 {
 	static const char *const bad[] = {
 		"BUG:", "WARNING:", "Oops", "kernel BUG at", "refcount_t:",
-		"KASAN:", "UBSAN:", "general protection fault",
+		"KASAN:", "general protection fault",
 	};
 	static char line[512];
 	char buf[8192];
