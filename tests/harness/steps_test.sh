@@ -73,7 +73,7 @@ may=$(sed -n 's/^LAB_SKIPS=//p' tests/steps.sh)
 copy tests/scenario-tap.sh
 seq -f "$tmp/tree/tests/scenarios/some/%g.scn" $((300 + may)) | xargs touch
 stand_in tools/lab/lab 'for f in "${@:2}"; do [ $((SKIPS--)) -gt 0 ] && echo "skip $f: not here" || echo "ok $f"; done'
-on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module; }
+on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module ''; }
 accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
 rejects "steps.sh: it skips one more" 'only 299 scenarios passed' on_module $((may + 1))
 
