@@ -33,8 +33,8 @@ lists() {
 		same_words "$(parts_of "$1" | sed -n "s/^[^ ]* $2:\([^ ]*\)\$/\1/p")" "${*:3}"
 }
 
-# The steps "upgrade" and "histories" have cases of their own.
-named_cases() { parts_of "$1" | awk '$2 !~ /^(upgrade$|histories:)/' | grep -oP ' \Kt_\w+'; }
+# The steps "upgrade", "histories" and "history-vms" have cases of their own.
+named_cases() { parts_of "$1" | awk '$2 !~ /^(upgrade$|histories:|history-vms$)/' | grep -oP ' \Kt_\w+'; }
 # shellcheck disable=SC2046
 cases_exist() { tests/module/plan.py named vm $(named_cases "$1") >/dev/null; }
 
