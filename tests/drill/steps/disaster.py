@@ -55,6 +55,10 @@ def restore_line(d, m, name):
     return f"raftctl restore demo {name}{d.setup.address_option(m)}"
 
 
+# Only one workload can make this slip, so it needs more weight to occur in a hundred seeds.
+TOO_SMALL = ("size too small",) * 6
+
+
 def small_size(d):
     return " --log-size 1M" * (d.workload.name == "log" and d.slip("size too small"))
 
@@ -72,7 +76,7 @@ def restore_on(d, m, name):
 
 
 @step(weight=3, slips=INTERRUPTIONS + ("step left out",) * 3 +
-      ("old token", "wrong machine", "size too small"))
+      ("old token", "wrong machine") + TOO_SMALL)
 def restore(d):
     m, name = d.pick(d.machines), d.pick(d.backups)
     if not d.slip("wrong machine"):
@@ -132,8 +136,7 @@ def lose_quorum(d):
     return order
 
 
-@step(weight=6, slips=INTERRUPTIONS + ("step left out", "old token", "wrong machine",
-                                       "size too small"))
+@step(weight=6, slips=INTERRUPTIONS + ("step left out", "old token", "wrong machine") + TOO_SMALL)
 def recover(d):
     if d.is_calm() and len(d.servers()) > 2 and d.slip("step left out"):
         m = d.pick(x for x in d.servers() if x is not d.leader())
