@@ -101,6 +101,28 @@ t_upgrade() {
 }
 t "the last release's three kinds of backup through a rolling upgrade, the way back, and forward again" t_upgrade
 
+t_back_new_backups() {
+	local i file keys
+	deploy_released
+	for i in 1 2 3; do at $i 'systemctl -q disable --now raft-backup@{web,store}.timer'; done
+	monitor_up 1
+	prepare_upgrade
+	follow upgrade 'Upgrade the machines'
+	at 1 'for g in web store; do raftctl backup $g --enable --days 30 --copy raft-backup@monitor:; done'
+	file=$(copies 1 '*Z.*' | tail -n 1) keys=${WRITTEN[*]}
+	mkdir "$TMP/storage"
+	all_files >"$TMP/new-files"
+
+	prepare_way_back
+	WHO+=(['each machine with the firewall']='' ['each machine with backups']=1)
+	follow releases 'Back to 0.13'
+	at 1 'systemctl status raft-backup@store.timer' | grep -z 'Nightly backup.*Active: active'
+	is "$(output comm -23 "$TMP/new-files" <(all_files))" "" "the files of 0.14 that are gone"
+	restores "$file" "$keys"
+	restores "$(echo "$TMP"/node1/root/var/backups/raft/store.???.backup)"
+}
+t "backups that began with this version become nightly ones on the way back, and their days stay" t_back_new_backups
+
 t_pair_upgrade() {
 	pair
 	deploy_released
