@@ -137,6 +137,14 @@ store_service() {
 	for i in 1 2 3; do ctl $i lead web --enable "${options[@]}"; done
 }
 
+# The saved options of scheduled backups, and the day that they have stored and copied.
+store_schedule() {
+	mkdir "$KEPT/plain.days"
+	mount_backups 1
+	ctl 1 backup plain --enable --every hour --days 2 --copy "$SHARE" --copy-command "pwd >'$TMP/copied from'"
+	ns 1 cp -a "$SHARE" "$KEPT/share"
+}
+
 t_freeze() {
 	local group
 	mkdir "$KEPT" "$EXPECTED"
@@ -146,6 +154,7 @@ t_freeze() {
 	store_unfinished_leave
 	store_etcd
 	store_service
+	store_schedule
 	ls "$KEPT"/{plain.chain/0003,store.chain/0002}_*.commands
 	for group in plain total store web; do
 		raft_level "$group" 1 2 3

@@ -27,6 +27,14 @@ ns() { nsenter -t "${home[$1]}" -n -m -r -w "${@:2}"; }
 # The machines have no sysfs of their own.
 raft_read_sysfs() { return 1; }
 
+SHARE=$TMP/share
+
+# mount_backups I: the scheduled backups of "plain" go to $KEPT/plain.days, and their copy to an empty share.
+mount_backups() {
+	ns "$1" mount -m --bind "$KEPT/plain.days" /var/backups/raft/plain
+	ns "$1" mount -m -t tmpfs none "$SHARE"
+}
+
 daemon_up() {
 	nsenter -t "${home[$1]}" -n -m -r -w "$RAFT_TOOLS/raft-etcd" --group store --name "n$1" 2>"$TMP/daemon.$1" &
 	daemons[$1]=$!

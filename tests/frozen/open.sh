@@ -195,6 +195,33 @@ t_chains() {
 	raft_log earlier 3 | cmp - <(lines late 3)
 }
 
+# Each saved option has its effect, and the release's day continues here and in the copy.
+t_schedule() {
+	local first second third
+	thaw
+	first=$(ls "$KEPT/plain.days")
+	second=$(date -u -I -d "$first + 1 day") third=$(date -u -I -d "$first + 2 days")
+	trap "date -s @$(date +%s) >/dev/null" EXIT
+	date -u -s "$second 12:00"
+	boot 1 2 3
+	mount_backups 1
+	ns 1 cp -a "$KEPT/share/." "$SHARE"
+	"$RAFT_TOOLS/raftdump" --raw "$KEPT/plain.days" | cmp - "$EXPECTED/commands"
+	ctl 1 backup plain --saved
+	has_days "$first $second"
+	is "$(<"$TMP/copied from")" /var/backups/raft/plain "the folder of the copy command"
+	sleep 120
+	ctl 1 backup plain --saved
+	is "$(find "$KEPT/plain.days/$second" -type f | wc -l)" 1 "the backups of one hour"
+	date -u -s "$third 12:00"
+	ctl 1 backup plain --saved
+	has_days "$second $third"
+}
+has_days() {
+	is "$(cd "$KEPT/plain.days" && echo *)" "$1" "the days"
+	is "$(ns 1 sh -c "cd $SHARE/plain-* && echo 2*")" "$1" "the days of the copy"
+}
+
 # shellcheck disable=SC2046
 [ $# != 0 ] || set -- $(basename -s .tar.xz tests/frozen/*.tar.xz | sort -V)
 for version; do
@@ -204,5 +231,7 @@ for version; do
 	[[ $version == 0.1+2026@(1127|1229) ]] || t "... and its backups are restored" t_backups 4
 	# Chains began with 0.13.
 	[[ $version == 0.@([1-9]|1[012]|1+*) ]] || t "... and so are its chains of backups" t_chains 4
+	# Saved options of backups began with 0.14.
+	[[ $version == 0.@([1-9]|1[0-3]|1+*) ]] || t "... and its scheduled backups go on" t_schedule 4
 done
 tests_done
