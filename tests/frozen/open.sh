@@ -201,7 +201,8 @@ t_schedule() {
 	thaw
 	first=$(ls "$KEPT/plain.days")
 	second=$(date -u -I -d "$first + 1 day") third=$(date -u -I -d "$first + 2 days")
-	trap "date -s @$(date +%s) >/dev/null" EXIT
+	began=$(date +%s)
+	trap 'date -s "@$began" >/dev/null' EXIT
 	date -u -s "$second 12:00"
 	boot 1 2 3
 	mount_backups 1
