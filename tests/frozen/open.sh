@@ -195,7 +195,7 @@ t_chains() {
 	raft_log earlier 3 | cmp - <(lines late 3)
 }
 
-# Each saved option has its effect, and the release's day continues here and in the copy.
+# Each saved option has its effect. The release's day stays until it expires, here and in the copy.
 t_schedule() {
 	local first second third
 	thaw
