@@ -23,7 +23,6 @@ has_same_id() { raftctl up id1 && has_command id1 && ! is_restored id1; }
 has_other_id() { raftctl up id2 && is_restored id2 && raftctl up id2 --lost-nothing && has_command id2; }
 
 insmod "$RAFT_KO"
-[ -e tests/frozen/0.14.tar.xz ] || tap_skip "logs with a generation id" "0.14 is not frozen yet"
 for archive in tests/frozen/*.tar.xz; do
 	version=$(basename "$archive" .tar.xz)
 	# Generation ids began with 0.14.

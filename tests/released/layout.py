@@ -54,7 +54,7 @@ def problems(layouts: dict[str, Layout], handled: list[str]) -> Iterator[str]:
             yield f"struct raft_{name} is gone"
             continue
         old, today = layouts[f"released_{name}"], layouts[f"raft_{name}"]
-        new = {member: today[member] for member in today if f"{name}.{member}" not in handled}
+        new = {m: today[m] for m in today if m in old or f"{name}.{m}" not in handled}
         if new != today and int(new[SIZE]) > int(old[SIZE]):
             new[SIZE] = old[SIZE]
         kept = {m: old[m] for m in old if m in today or f"{name}.{m}" not in handled}
