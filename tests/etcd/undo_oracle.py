@@ -14,6 +14,7 @@ import contextlib
 import fnmatch
 import http.client
 import json
+import os
 import pathlib
 import random
 import subprocess
@@ -28,6 +29,8 @@ NODES = [Client(f"10.77.0.{node}", 2379) for node in (1, 2, 3)]
 ALL = {"key": b64("\0"), "range_end": b64("\0")}
 # Keys and values are Latin-1, which stands for bytes.
 ODD_KEYS = ["/odd/\x1b[2J\n2027 1 x", "/odd/\0z", "/odd/\xc2\x9b", "/odd/\xff"]
+# Node 3 has the released daemon, and that of 0.13 does not date its writes.
+UNDATED = {"-", "node3"} if os.environ["RELEASED"] == "0.13" else {"-"}
 Event = collections.namedtuple("Event", "revision kind key value lease before time")
 
 
@@ -127,7 +130,7 @@ def compare():
         late = event.time - calendar.timegm(time.strptime(when.lstrip("<"), "%Y-%m-%dT%H:%M:%SZ"))
         # A command may wait for an election after its daemon has dated it.
         assert late < 1 if when[0] == "<" else 0 <= late < 10, (line, late)
-        assert (when[0] == "<") == (node in ("node3", "-")), line
+        assert (when[0] == "<") == (node in UNDATED), line
         seen.update([kind, node])
     assert next(lines, None) is None, "history has more changes than the watch"
     assert {"create", "update", "delete", "node1", "node2", "node3"} <= seen.keys(), seen
