@@ -64,7 +64,7 @@ follow_page() {
 		container_exec "$i" sh -euc "$command" <"$TMP/token" >"$TMP/out"
 		[ -s "$TMP/token" ] || container_exec 1 raftctl token web >"$TMP/token"
 	done <"$TMP/example"
-	enable=$(example_commands "$PAGE" "$SECTION" 1 | grep -e --enable)
+	enable=$(example_commands "$PAGE" "$SECTION" 1 | grep '^raftctl lead .*--enable')
 	for i in 1 2 3; do container_exec $i sh -euc "$enable"; done
 }
 
